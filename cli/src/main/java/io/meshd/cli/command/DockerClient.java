@@ -16,6 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs Docker's programs. A simulation overrides it. */
 public class DockerClient {
+  private byte @Nullable [] replayed;
+
+  /** Gives every later program these bytes in place of meshctl's standard input. */
+  public void replayInput(byte[] input) {
+    replayed = input;
+  }
+
   /**
    * Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is, and
    * returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
@@ -28,7 +35,9 @@ public class DockerClient {
     builder.environment().keySet().removeAll(Set.of("DOCKER_TLS", "DOCKER_TLS_VERIFY"));
     try {
       Process docker =
-          (output == null ? builder : builder.redirectOutput(ProcessBuilder.Redirect.PIPE)).start();
+          start(
+              output == null ? builder : builder.redirectOutput(ProcessBuilder.Redirect.PIPE),
+              replayed);
       if (output != null) {
         docker.inputReader(StandardCharsets.UTF_8).lines().forEach(output);
       }
@@ -56,25 +65,31 @@ public class DockerClient {
 
   /** The exit code is 127 for a missing program. {@code input}: null for meshctl's own. */
   public Output capture(List<String> line, @Nullable String input) {
-    ProcessBuilder builder =
-        new ProcessBuilder(line)
-            .redirectInput(
-                input == null ? ProcessBuilder.Redirect.INHERIT : ProcessBuilder.Redirect.PIPE);
+    ProcessBuilder builder = new ProcessBuilder(line);
     UserEnvironment.restore(builder.environment());
     try {
-      Process child = builder.start();
+      Process child =
+          start(builder, input == null ? replayed : input.getBytes(StandardCharsets.UTF_8));
       CompletableFuture<String> err =
           CompletableFuture.supplyAsync(() -> text(child.errorReader(StandardCharsets.UTF_8)));
-      if (input != null) {
-        try (OutputStream in = child.getOutputStream()) {
-          in.write(input.getBytes(StandardCharsets.UTF_8));
-        }
-      }
       String out = text(child.inputReader(StandardCharsets.UTF_8));
       return new Output(child.onExit().join().exitValue(), out, err.join());
     } catch (IOException e) {
       return new Output(127, "", String.valueOf(e.getMessage()));
     }
+  }
+
+  private static Process start(ProcessBuilder builder, byte @Nullable [] input) throws IOException {
+    if (input == null) {
+      return builder.redirectInput(ProcessBuilder.Redirect.INHERIT).start();
+    }
+    Process child = builder.redirectInput(ProcessBuilder.Redirect.PIPE).start();
+    try (OutputStream in = child.getOutputStream()) {
+      in.write(input);
+    } catch (IOException _) {
+      // The program has exited without reading it, and reports why.
+    }
+    return child;
   }
 
   private static String text(BufferedReader reader) {

@@ -12,29 +12,37 @@ import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.stack.compose.NetworkDifference;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Warns of changes to a stack file's networks. The docker client skips a network that exists, so a
  * user could take it for encrypted or closed when it is not.
  *
- * <p>This needs {@code docker stack config} (Docker 23), and files that can be read twice.
+ * <p>This needs {@code docker stack config} (Docker 23), and regular files or standard input.
  */
 final class IgnoredNetworkChanges {
+  private static final Set<String> STDIN = Set.of("-", "/dev/stdin");
+
   private IgnoredNetworkChanges() {}
 
   static void warn(Session session, String stack, List<String> files) {
-    if (!files.stream().allMatch(file -> !file.equals("-") && Files.isRegularFile(Path.of(file)))) {
+    if (!files.stream()
+        .allMatch(file -> STDIN.contains(file) || Files.isRegularFile(Path.of(file)))) {
       return;
     }
     try {
       Map<String, JsonNode> existing = networksOf(session.api(), stack);
       if (existing.isEmpty()) {
         return;
+      }
+      if (files.stream().anyMatch(STDIN::contains)) {
+        session.docker().replayInput(session.in().readAllBytes());
       }
       for (var declared : declaredNetworks(session, files).properties()) {
         String name = declared.getValue().path("name").asText(stack + "_" + declared.getKey());
@@ -43,7 +51,7 @@ final class IgnoredNetworkChanges {
           print(session, name, new NetworkDifference(request(declared.getValue()), network));
         }
       }
-    } catch (Failure | JsonProcessingException e) {
+    } catch (Failure | IOException e) {
       session
           .err()
           .println("WARNING: cannot compare the stack's networks with its file: " + e.getMessage());
@@ -70,7 +78,7 @@ final class IgnoredNetworkChanges {
     DockerClient.Output config =
         session
             .docker()
-            .capture(DockerClient.stackCommand(session.api().host(), "config", flags), "");
+            .capture(DockerClient.stackCommand(session.api().host(), "config", flags), null);
     return new YAMLMapper().readTree(config.exitCode() == 0 ? config.out() : "{}").path("networks");
   }
 
@@ -93,16 +101,11 @@ final class IgnoredNetworkChanges {
       session
           .err()
           .printf(
-              "WARNING: network %s differs from the file in %s, and cannot be changed: give it another name%n",
+              "WARNING: network %s differs from the file in %s, and cannot be changed: give it another name, or first remove the stack%n",
               name, String.join(", ", fixed));
     }
-    String policy = difference.newPolicy();
-    if (policy != null) {
-      session
-          .err()
-          .printf(
-              "WARNING: a deploy does not change a network's policy: run `meshctl network update --default-policy %s %s`%n",
-              policy, name);
-    }
+    difference
+        .labelProblems()
+        .forEach(problem -> session.err().printf("WARNING: network %s: %s%n", name, problem));
   }
 }

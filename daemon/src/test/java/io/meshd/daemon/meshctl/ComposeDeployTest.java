@@ -248,6 +248,24 @@ class ComposeDeployTest extends MeshctlOnSimulation {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"io.meshd.default-polcy: deny", "io.meshd.default-policy: denny"})
+  void refusesAMistypedPolicyOfAnExistingNetwork(String label) {
+    compose("web: {}", "-d").orFail();
+    composeWith("networks: {default: {name: s_default, labels: {" + label + "}}}", "web: {}")
+        .assertFails("has no effect");
+  }
+
+  @Test
+  void acceptsOtherSpellingsOfAnExistingNetworksSettings() {
+    String network =
+        "networks: {default: {name: s_default, driver_opts: {encrypted: '%s'}, ipam: {config: [{subnet: %s}]}}}";
+    composeWith(network.formatted("", "10.52.0.5/24"), "web: {}", "-d").orFail();
+    composeWith(network.formatted("true", "10.52.0.5/24"), "web: {}", "-d").orFail();
+    composeWith(network.formatted("", "10.52.1.0/24"), "web: {}", "-d")
+        .assertFails("differs in subnet");
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         "internal: true",

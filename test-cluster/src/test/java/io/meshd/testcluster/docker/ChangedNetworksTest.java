@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.SharesCluster;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -15,15 +16,6 @@ import org.junit.jupiter.api.TestInstance;
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChangedNetworksTest {
-  private static final String STACK =
-      """
-      version: "3.8"
-      services:
-        app: {image: busybox, networks: [front, back], deploy: {replicas: 0}}
-      networks:
-        front: {%s}
-        back: {name: edited-back, attachable: true, %s}
-      """;
   private static final String DEPLOY = "meshctl stack deploy -d --resolve-image never edited -c ";
 
   private final Cluster cluster = Cluster.shared(ChangedNetworksTest.class);
@@ -46,15 +38,32 @@ class ChangedNetworksTest {
     assertTrue(both.contains(fix), both);
     assertTrue(both.contains("edited-back differs from the file in internal, encrypted,"), both);
 
+    for (String stdin : List.of("-", "/dev/stdin")) {
+      ProjectDirectory.assertSays(
+          project.run("n1", "cat stack.yml | " + DEPLOY + stdin),
+          0,
+          both,
+          "Updating service edited_app");
+    }
+
     project.sh(fix);
     assertEquals("", warnings(deny, ""));
     // The comparison must not use up a file that can be read only once.
-    project.sh("cat stack.yml | " + DEPLOY + "-");
     project.sh("bash -c '" + DEPLOY + "<(cat stack.yml)'");
   }
 
   private String warnings(String front, String back) {
-    project.write("stack.yml", STACK.formatted(front, back));
+    project.write(
+        "stack.yml",
+        """
+      version: "3.8"
+      services:
+        app: {image: busybox, networks: [front, back], deploy: {replicas: 0}}
+      networks:
+        front: {%s}
+        back: {name: edited-back, attachable: true, %s}
+      """
+            .formatted(front, back));
     CommandResult result = project.run("n1", DEPLOY + "stack.yml");
     result.orFail();
     return result.err().strip();

@@ -2,11 +2,14 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.settings.LabelKeys;
+import java.math.BigInteger;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** How a network that a file declares differs from the existing one. Both are in the API's JSON. */
 public record NetworkDifference(JsonNode wanted, JsonNode existing) {
@@ -22,36 +25,74 @@ public record NetworkDifference(JsonNode wanted, JsonNode existing) {
     if (wanted.path("EnableIPv6").asBoolean() && !existing.path("EnableIPv6").asBoolean()) {
       changed.add("enable_ipv6");
     }
-    if (!existing
-        .path("IPAM")
-        .findValuesAsText("Subnet")
-        .containsAll(wanted.path("IPAM").findValuesAsText("Subnet"))) {
+    if (!subnets(existing).containsAll(subnets(wanted))) {
       changed.add("subnet");
     }
     wanted
         .path("Options")
         .forEachEntry(
             (option, value) -> {
-              if (!LabelKeys.isMeshds(option)
-                  && !value.equals(existing.path("Options").path(option))) {
+              JsonNode present = existing.path("Options").path(option);
+              // As in Docker, any value turns encryption on.
+              boolean same =
+                  option.equals("encrypted") ? !present.isMissingNode() : value.equals(present);
+              if (!same && !LabelKeys.isMeshds(option)) {
                 changed.add(option);
               }
             });
     return changed;
   }
 
-  /** The file's default policy; null if it names none, or that of the network. */
-  public @Nullable String newPolicy() {
-    return policy(wanted)
-        .filter(policy -> !policy.equalsIgnoreCase(policy(existing).orElse("allow")))
-        .orElse(null);
+  /** Says what to do about each of meshd's labels in the file that is not in effect. */
+  public List<String> labelProblems() {
+    String present = labels(existing).getOrDefault(LabelKeys.DEFAULT_POLICY, "allow");
+    List<String> problems = new ArrayList<>();
+    labels(wanted)
+        .forEach(
+            (key, value) -> {
+              if (!key.equals(LabelKeys.DEFAULT_POLICY)
+                  || !Set.of("allow", "deny", "audit").contains(value)) {
+                problems.add(
+                    "label %s=%s has no effect: use %s with allow, deny or audit"
+                        .formatted(key, value, LabelKeys.DEFAULT_POLICY));
+              } else if (!value.equals(present)) {
+                problems.add(
+                    "a deploy does not change a network's policy: run `meshctl network update --default-policy %s %s`"
+                        .formatted(value, existing.path("Name").asText()));
+              }
+            });
+    return problems;
   }
 
-  private static Optional<String> policy(JsonNode network) {
-    return Stream.of("Labels", "Options")
+  private static Map<String, String> labels(JsonNode network) {
+    Map<String, String> labels = new TreeMap<>();
+    Stream.of("Labels", "Options")
         .flatMap(field -> network.path(field).propertyStream())
-        .filter(label -> LabelKeys.is(label.getKey(), LabelKeys.DEFAULT_POLICY))
-        .map(label -> label.getValue().asText().strip())
-        .findFirst();
+        .filter(label -> LabelKeys.isMeshds(label.getKey()))
+        .forEach(
+            label ->
+                labels.putIfAbsent(
+                    LabelKeys.canonical(label.getKey()),
+                    LabelKeys.canonical(label.getValue().asText())));
+    return labels;
+  }
+
+  private static List<String> subnets(JsonNode network) {
+    return network.path("IPAM").findValuesAsText("Subnet").stream()
+        .map(NetworkDifference::subnetKey)
+        .toList();
+  }
+
+  /** The same for all spellings of a subnet, such as 10.1.0.5/24 and 10.1.0.0/24. */
+  private static String subnetKey(String subnet) {
+    try {
+      byte[] address = InetAddress.ofLiteral(subnet.replaceFirst("/.*", "")).getAddress();
+      int length = Integer.parseInt(subnet.replaceFirst(".*/", ""));
+      return new BigInteger(1, address).shiftRight(Math.max(0, address.length * 8 - length))
+          + "/"
+          + length;
+    } catch (IllegalArgumentException _) {
+      return subnet;
+    }
   }
 }

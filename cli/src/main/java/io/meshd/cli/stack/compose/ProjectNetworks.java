@@ -172,12 +172,7 @@ final class ProjectNetworks {
           "the existing network differs in %s, and cannot be changed: give it another name, or first run `meshctl stack rm %s`"
               .formatted(String.join(", ", changed), stack.name()));
     }
-    String policy = change.newPolicy();
-    if (policy != null) {
-      network.refuse(
-          "a deploy does not change a network's policy: first run `meshctl network update --default-policy %s %s`"
-              .formatted(policy, network.get("name").text()));
-    }
+    change.labelProblems().forEach(network::refuse);
   }
 
   boolean isInternalOnly(PlannedService service) {
