@@ -60,6 +60,7 @@ public enum FindingCode implements ApiEnum {
   UPDATE_BLOCKED("An update or rollback is running, but its next task cannot start"),
   UPDATE_PAUSED("An update or rollback of a service is paused"),
   UPDATE_ROLLED_BACK("An update was rolled back, because its image cannot be pulled"),
+  VOLUME_TWO_WRITERS("The old and the new task of an update can write to one volume"),
   VOLUME_UNPINNED("A service with a local volume can move to another node"),
   VOLUME_LEFT_BEHIND("A task has moved away from its local volume within the last week"),
   SUPERSEDED_VERSION("A service uses a secret or config that has been replaced"),

@@ -29,8 +29,9 @@ public record ServiceVolumes(
   }
 
   public String text(String service, Move move) {
+    String volumes = text().replaceAll("\\{\\{ *\\.Task\\.Slot *}}", Long.toString(move.slot));
     return "%s.%d has moved to %s, and what it wrote to its %s before %s is still on %s"
         .formatted(
-            service, move.slot, move.to, text(), move.at.replaceFirst("\\.\\d+", ""), move.from);
+            service, move.slot, move.to, volumes, move.at.replaceFirst("\\.\\d+", ""), move.from);
   }
 }

@@ -191,4 +191,21 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     meshctl("node update --availability active host1");
     run("service rebalance --force db").assertPrints("db.1: moved from host2 to host1");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--constraint node.hostname==host2", "--mode global"})
+  void doctorNotesTwoWritersOfAServiceThatCannotMove(String placement) {
+    givenService("db", VOLUME + " --update-order start-first " + placement, "");
+    assertTrue(findings().contains("can write to volume rows concurrently"), findings());
+    change("--update-order stop-first");
+    assertFalse(findings().contains("volume"), findings());
+  }
+
+  @Test
+  void doctorNamesTheVolumeOfTheSlotThatMoved() {
+    givenDatabase("--mount dst=/rows,src=rows{{.Task.Slot}}");
+    loseNode(2);
+    pass(5);
+    assertTrue(findings().contains("its local volume rows1 before"), findings());
+  }
 }

@@ -12,7 +12,10 @@ import io.meshd.daemon.state.ServiceSpecs;
 import java.time.Instant;
 import java.util.List;
 
-/** Notes the services that can leave {@link LocalVolumes} behind, and those that have done so. */
+/**
+ * Notes the services that can leave {@link LocalVolumes} behind or corrupt them, and those that
+ * have left one.
+ */
 public final class VolumeFindings {
   private VolumeFindings() {}
 
@@ -21,6 +24,9 @@ public final class VolumeFindings {
     Notes all = new Notes(leader, "services");
     for (ServiceRecord service : state.services().values()) {
       ServiceVolumes volumes = LocalVolumes.describe(state, service, now);
+      if (volumes == null || !volumes.movable()) { // otherwise noteRisk recommends stop-first
+        noteTwoWriters(service, all.about(service));
+      }
       if (volumes == null) {
         continue;
       }
@@ -44,9 +50,7 @@ public final class VolumeFindings {
   }
 
   private static void noteRisk(ServiceRecord service, ServiceVolumes volumes, Notes notes) {
-    Services.UpdateConfig rollback = service.spec().rollbackConfig();
-    boolean startsFirst =
-        ServiceSpecs.startsFirst(service.spec()) || (rollback != null && rollback.startsFirst());
+    boolean startsFirst = startsFirst(service);
     List<String> nodes = volumes.nodes();
     // After a move, only the operator knows which data counts.
     boolean known = nodes.size() == 1 && volumes.moves().isEmpty();
@@ -69,6 +73,25 @@ public final class VolumeFindings {
         "if that data matters, "
             + (startsFirst ? "use the order stop-first, and " : "")
             + constraint);
+  }
+
+  private static void noteTwoWriters(ServiceRecord service, Notes notes) {
+    List<String> shared =
+        LocalVolumes.of(service.spec().taskTemplate()).stream()
+            .filter(name -> !name.contains(".Task.ID") && !name.contains(".Task.Name"))
+            .toList();
+    if (!shared.isEmpty() && startsFirst(service)) {
+      notes.note(
+          FindingCode.VOLUME_TWO_WRITERS,
+          "service %s has the order start-first, so its old and new tasks can write to volume %s concurrently"
+              .formatted(service.name(), String.join(", ", shared)),
+          "use the order stop-first, unless the program can share its files");
+    }
+  }
+
+  private static boolean startsFirst(ServiceRecord service) {
+    Services.UpdateConfig rollback = service.spec().rollbackConfig();
+    return ServiceSpecs.startsFirst(service.spec()) || (rollback != null && rollback.startsFirst());
   }
 
   private static boolean isSingle(ServiceRecord service) {
