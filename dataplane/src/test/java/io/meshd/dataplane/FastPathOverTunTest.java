@@ -2,6 +2,7 @@ package io.meshd.dataplane;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -161,5 +162,38 @@ class FastPathOverTunTest {
     long before = switchedFrames();
     transferInBothFamilies();
     assertTrue(switchedFrames() - before < 100);
+  }
+
+  @Test
+  void taskThatStartsWhileTheAddressIsAwayUsesTheFastPathAfterwards() throws Exception {
+    TestNamespaces.ip(ours, List.of("addr del 10.99.0.1/24 dev vpn"));
+    String late = node.task("cB", "10.0.1.4");
+    node.apply();
+    Transfer.check(late, task, "10.0.1.3", 100_000);
+    TestNamespaces.ip(ours, List.of("addr add 10.99.0.1/24 dev vpn"));
+    assertNull(node.dataplane().fastPath().unavailable());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                node.dataplane().carrier("cB", Ipv4Address.parse(KernelVtep.IP))
+                    == FlowCarrier.KERNEL);
+  }
+
+  @Test
+  void refusalOfTheFirstPortEndsWhenTheAddressReturns() throws Exception {
+    String at = namespaces.add("nW");
+    List<String> add = List.of("addr add 10.97.0.1/24 dev u0");
+    TestNamespaces.ip(at, List.of("tuntap add u0 mode tun", "link set u0 up"));
+    TestNamespaces.ip(at, add);
+    try (TestNode other =
+        new TestNode(namespaces, at, "10.97.0.1", IMPATIENT, Duration.ofMinutes(5))) {
+      TestNamespaces.ip(at, List.of("addr flush dev u0"));
+      other.task("cV", "10.0.1.6");
+      TestNamespaces.ip(at, add);
+      String next = other.task("cW", "10.0.1.7");
+      assertTrue(TestNamespaces.in(next, "ip", "link", "show", "type", "veth").contains("eth0"));
+      assertNull(other.dataplane().fastPath().unavailable());
+    }
   }
 }

@@ -358,14 +358,12 @@ public final class FlowCache implements AutoCloseable {
         unavailable());
   }
 
-  /**
-   * The node's address may have moved to an unsuitable interface after the ports got their veths.
-   */
+  /** The node's address may have moved or returned since the last port was made. */
   private @Nullable String unavailable() throws IOException {
-    String refusal = loader.refusal();
-    return refusal == null && wanted && isUsed()
-        ? UnderlayRoutes.obstacle(host, local).orElse(null)
-        : refusal;
+    if (wanted) {
+      loader.checkInterface();
+    }
+    return loader.refusal();
   }
 
   private List<Hook> wantedHooks() {

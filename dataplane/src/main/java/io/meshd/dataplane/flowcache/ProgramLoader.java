@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,11 +37,16 @@ final class ProgramLoader implements AutoCloseable {
   /** Causes of refusals that the log has. */
   private final Set<String> reported = new HashSet<>();
 
-  /** When a new port was last refused a veth; null after one that was not. */
+  /** When loading last failed; null after a success. */
   private @Nullable Long refusedSince;
 
   /** The reason for that. */
   private @Nullable String refusal;
+
+  /** What {@link #checkInterface} last found against the interface; null if it suits. */
+  private @Nullable String obstacle;
+
+  private long checkedAt;
 
   ProgramLoader(DataplaneConfig config, Path host, PathTable paths) {
     this.host = host;
@@ -71,9 +75,13 @@ final class ProgramLoader implements AutoCloseable {
       if (!(local instanceof Ipv4Address)) {
         throw new IOException("an IPv6 underlay is not supported");
       }
-      Optional<String> obstacle = UnderlayRoutes.obstacle(host, local);
-      if (obstacle.isPresent()) {
-        throw new IOException(obstacle.get());
+      if (obstacle == null || isAddressAway() || System.nanoTime() - checkedAt >= REFUSED_NANOS) {
+        checkInterface();
+      }
+      // An address is often away only briefly, but a port keeps its kind of device.
+      if (obstacle != null && (firstPort || !isAddressAway())) {
+        report(obstacle);
+        return false;
       }
       Programs loaded = load();
       if (firstPort) {
@@ -88,14 +96,28 @@ final class ProgramLoader implements AutoCloseable {
     } catch (IOException e) {
       refusedSince = System.nanoTime();
       refusal = String.valueOf(e.getMessage());
-      if (reported.add(refusal)) {
-        LOG.warn(
-            "flow-cache: the eBPF fast path is unavailable for new interfaces, so meshd"
-                + " forwards their traffic: {}; retrying every 5 minutes",
-            e.getMessage());
-      }
+      report(refusal + "; retrying every 5 minutes");
       return false;
     }
+  }
+
+  private void report(String cause) {
+    if (reported.add(cause)) {
+      LOG.warn(
+          "flow-cache: the eBPF fast path is unavailable for new interfaces, so meshd"
+              + " forwards their traffic: {}",
+          cause);
+    }
+  }
+
+  /** Updates {@link #refusal} by the interface that has the node's address now. */
+  void checkInterface() throws IOException {
+    obstacle = UnderlayRoutes.obstacle(host, local).orElse(null);
+    checkedAt = System.nanoTime();
+  }
+
+  private boolean isAddressAway() {
+    return UnderlayRoutes.missing(local).equals(obstacle);
   }
 
   /** Sets the path MTUs. Larger frames go through the userspace switch. */
@@ -117,7 +139,7 @@ final class ProgramLoader implements AutoCloseable {
   }
 
   @Nullable String refusal() {
-    return refusal;
+    return refusal == null ? obstacle : refusal;
   }
 
   @Override

@@ -79,8 +79,7 @@ record UnderlayRoutes(
         "cannot read interfaces",
         socket -> {
           NetworkInterface found = NetworkInterface.getByInetAddress(local.toInetAddress());
-          return Optional.ofNullable(
-              found == null ? "no interface has the address " + local : obstacle(socket, found));
+          return Optional.ofNullable(found == null ? missing(local) : obstacle(socket, found));
         });
   }
 
@@ -109,6 +108,11 @@ record UnderlayRoutes(
           ? name + " is a TUN device with offloads, over which userspace forwarding is faster"
           : null;
     }
+  }
+
+  /** The obstacle of an address that the machine lacks. */
+  static String missing(IpAddress local) {
+    return "no interface has the address " + local;
   }
 
   private static boolean isEthernet(NetworkInterface device) throws IOException {
