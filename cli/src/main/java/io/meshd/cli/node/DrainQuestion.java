@@ -43,12 +43,16 @@ record DrainQuestion(Session session) {
     return service.serviceStatus() != null && service.serviceStatus().desiredTasks() == 0;
   }
 
-  /** A task that waits for this node with its volume moves too. */
+  /**
+   * A task that waits for this node with its volume moves too. A down node never reports the end of
+   * one that has moved.
+   */
   private boolean hasTaskOn(Nodes.Node node, Services.Service service) {
     String waiting = "waiting for node " + node.description().hostname() + ",";
+    boolean down = node.status().state().equals("down");
     List<FilterSpec> filters = List.of(new FilterSpec("service", service.id()));
     return session.api().list(Paths.TASKS, filters, Tasks.Task[].class).stream()
-        .filter(task -> task.desires(TaskState.RUNNING) || TaskWaits.isStopping(task))
+        .filter(task -> task.desires(TaskState.RUNNING) || (!down && TaskWaits.isStopping(task)))
         .anyMatch(
             task ->
                 node.id().equals(task.nodeId())

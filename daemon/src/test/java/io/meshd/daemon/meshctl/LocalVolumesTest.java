@@ -184,6 +184,16 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void drainDoesNotNameAServiceThatHasLeftTheDownNode() {
+    givenDatabase(VOLUME);
+    loseNode(2);
+    pass(5);
+    String errors = run("node drain host2").err();
+    assertTrue(errors.contains("down"), errors);
+    assertFalse(errors.contains("will start on another node"), errors);
+  }
+
+  @Test
   void rebalanceMovesTheSlotThatHasItsDataThere() {
     givenService("db", "--replicas 3 " + VOLUME, "");
     meshctl("node drain host1");
