@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Paths;
 import io.meshd.cli.http.ApiClient;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,5 +27,16 @@ class TaskListTest extends MeshctlOnSimulation {
     assertEquals(
         forWaiting,
         new ApiClient("unix://" + socket).getTree(Paths.TASKS).at("/0/DesiredState").asText());
+  }
+
+  @Test
+  void replicasLeaveOutATaskWhileItsNodeIsDown() {
+    givenService("once", "--restart-condition none --constraint node.hostname==host2", "");
+    String replicas = "service ls -f name=once --format {{.Replicas}}";
+    assertEquals("1/1", meshctl(replicas));
+    loseNode(2);
+    assertEquals("0/1", meshctl(replicas));
+    returnNode(2);
+    assertEquals("1/1", meshctl(replicas));
   }
 }

@@ -39,7 +39,7 @@ final class ServiceView {
       ClusterState state,
       Map<String, String> problems,
       Instant now) {
-    return view(service, false, status(service, tasks), state, problems, now);
+    return view(service, false, status(service, tasks, state), state, problems, now);
   }
 
   private static Services.Service view(
@@ -115,12 +115,14 @@ final class ServiceView {
             orElse(config.order(), "stop-first"));
   }
 
-  private static Services.ServiceStatus status(ServiceRecord service, List<TaskRecord> all) {
+  private static Services.ServiceStatus status(
+      ServiceRecord service, List<TaskRecord> all, ClusterState state) {
     List<TaskRecord> tasks =
         all.stream()
             .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
             .toList();
-    long running = tasks.stream().filter(TaskRecord::running).count();
+    long running =
+        tasks.stream().filter(task -> task.running() && !task.isOnLostNode(state.nodes())).count();
     long toRun = tasks.stream().filter(TaskRecord::wanted).filter(task -> !completed(task)).count();
     long desired =
         switch (ServiceSpecs.mode(service.spec())) {
