@@ -3,6 +3,7 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,5 +120,17 @@ class StartOrderTest extends MeshctlOnSimulation {
   void runningServicesThatWaitForEachOtherAreUpdated() {
     givenStack(WEB + "db: {Script: v1}");
     deploy(WEB.replace("v1", "v2") + "db: {Script: v2, Labels: {io.meshd.wait-for: web}}").orFail();
+  }
+
+  @Test
+  void doctorDoesNotAdviseToStartAnAwaitedJob() {
+    String job = "run=30s, Mode: {ReplicatedJob: {}}";
+    givenStack(WEB.replace("v1", job) + db(job));
+    assertEquals(
+        List.of("correct that service or the label io.meshd.wait-for"),
+        StartOrderFindings.of("host1", machine.state()).stream()
+            .filter(finding -> finding.text().startsWith("the new tasks"))
+            .map(finding -> finding.fix())
+            .toList());
   }
 }

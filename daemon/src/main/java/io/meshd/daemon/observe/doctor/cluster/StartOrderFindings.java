@@ -60,7 +60,9 @@ public final class StartOrderFindings {
                 FindingCode.WAITS_FOR_SERVICE,
                 "the new tasks of service %s wait for service %s"
                     .formatted(service.name(), obstacle),
-                "start that service, or remove the label " + WaitFor.KEY);
+                StartOrder.mayNeverEnd(obstacle)
+                    ? "correct that service or the label " + WaitFor.KEY
+                    : "start that service, or remove the label " + WaitFor.KEY);
       }
     }
     return notes.findings();
