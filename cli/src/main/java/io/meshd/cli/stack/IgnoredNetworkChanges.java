@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Warns of changes to a stack file's networks. The docker client skips a network that exists, so a
@@ -101,11 +102,10 @@ final class IgnoredNetworkChanges {
       session
           .err()
           .printf(
-              "WARNING: network %s differs from the file in %s, and cannot be changed: give it another name, or first remove the stack%n",
+              "WARNING: network %s differs from the file in %s, and cannot be changed: give it another name%n",
               name, String.join(", ", fixed));
     }
-    difference
-        .labelProblems()
+    Stream.concat(difference.labelProblems().stream(), difference.wrongPrefixes().stream())
         .forEach(problem -> session.err().printf("WARNING: network %s: %s%n", name, problem));
   }
 }

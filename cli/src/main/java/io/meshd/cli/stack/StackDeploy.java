@@ -155,7 +155,7 @@ public final class StackDeploy extends CliCommand {
     deployed.readStack(argument(0));
     if (deployed.wasComposeProject()) {
       throw new Failure(
-          "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or first remove the stack"
+          "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or constrain the services with data to their node and remove the stack first"
               .formatted(argument(0)));
     }
     if (deployed.hasReadStack()) {

@@ -256,6 +256,18 @@ class ComposeDeployTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void warnsOfAMistypedPrefixOnAnExistingNetwork() {
+    compose("web: {}", "-d").orFail();
+    MeshctlResult result =
+        composeWith(
+            "networks: {default: {name: s_default, labels: {meshd.default-policy: deny}}}",
+            "web: {}",
+            "-d");
+    result.orFail();
+    assertTrue(result.err().contains("label meshd.default-policy has no effect"), result.err());
+  }
+
+  @Test
   void acceptsOtherSpellingsOfAnExistingNetworksSettings() {
     String network =
         "networks: {default: {name: s_default, driver_opts: {encrypted: '%s'}, ipam: {config: [{subnet: %s}]}}}";

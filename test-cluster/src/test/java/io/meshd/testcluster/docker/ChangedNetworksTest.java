@@ -32,6 +32,9 @@ class ChangedNetworksTest {
     assumeTrue(project.run("n1", "docker stack config -c stack.yml").ok(), "needs Docker 23");
     assertEquals("", warnings("labels: [io.meshd.default-policy=allow]", ""));
 
+    String mistyped = warnings("labels: [meshd.default-policy=deny]", "");
+    assertTrue(mistyped.contains("label meshd.default-policy has no effect"), mistyped);
+
     String deny = "labels: [io.meshd.default-policy=deny]";
     String fix = "meshctl network update --default-policy deny edited_front";
     String both = warnings(deny, "internal: true, driver_opts: {encrypted: ''}");

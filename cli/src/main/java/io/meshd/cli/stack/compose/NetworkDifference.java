@@ -64,10 +64,21 @@ public record NetworkDifference(JsonNode wanted, JsonNode existing) {
     return problems;
   }
 
+  /** Warnings only, because such a label may belong to another program. */
+  public List<String> wrongPrefixes() {
+    Map<String, String> labels = new TreeMap<>();
+    labelsAndOptions(wanted)
+        .forEach(label -> labels.put(label.getKey(), label.getValue().asText()));
+    return LabelKeys.wrongPrefixes(labels);
+  }
+
+  private static Stream<Map.Entry<String, JsonNode>> labelsAndOptions(JsonNode network) {
+    return Stream.of("Labels", "Options").flatMap(field -> network.path(field).propertyStream());
+  }
+
   private static Map<String, String> labels(JsonNode network) {
     Map<String, String> labels = new TreeMap<>();
-    Stream.of("Labels", "Options")
-        .flatMap(field -> network.path(field).propertyStream())
+    labelsAndOptions(network)
         .filter(label -> LabelKeys.isMeshds(label.getKey()))
         .forEach(
             label ->

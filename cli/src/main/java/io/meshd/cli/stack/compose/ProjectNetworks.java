@@ -169,10 +169,11 @@ final class ProjectNetworks {
     List<String> changed = change.fixedSettings();
     if (!changed.isEmpty()) {
       network.refuse(
-          "the existing network differs in %s, and cannot be changed: give it another name, or first run `meshctl stack rm %s`"
-              .formatted(String.join(", ", changed), stack.name()));
+          "the existing network differs in %s, and cannot be changed: give it another name"
+              .formatted(String.join(", ", changed)));
     }
     change.labelProblems().forEach(network::refuse);
+    change.wrongPrefixes().forEach(network::warn);
   }
 
   boolean isInternalOnly(PlannedService service) {
