@@ -62,7 +62,8 @@ final class PacketComparison {
 
   /**
    * Changes the rules while all flows keep sending. A flow that both versions permit must go on,
-   * one that both forbid must never arrive, and one that loses its permission must stop.
+   * one that both versions of a rule forbid must never arrive, and one that loses its permission
+   * must stop.
    */
   void change(ReferenceModel before, ReferenceModel after, Runnable deploy) throws IOException {
     for (ProbeFlow flow : List.copyOf(flows)) {
@@ -82,7 +83,9 @@ final class PacketComparison {
     exchange(after);
     compare(after, first);
     for (ProbeFlow flow : flows) {
-      if (!before.arrives(flow.attempt) && flow.atServer > 0 && flow.atServer < first) {
+      if (!before.mayArriveDuringChangeTo(after, flow.attempt)
+          && flow.atServer > 0
+          && flow.atServer < first) {
         differences.add("a forbidden flow arrived during the change", flow.attempt);
       }
     }

@@ -28,6 +28,17 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
     return hasPath(attempt) && mayLeave(attempt) && isAdmitted(attempt);
   }
 
+  /**
+   * Whether the attempt can arrive during a change to {@code next}. The client's rule and the
+   * server's do not change atomically, so the old version of one can meet the new version of the
+   * other.
+   */
+  boolean mayArriveDuringChangeTo(ReferenceModel next, Attempt attempt) {
+    return hasPath(attempt)
+        && (mayLeave(attempt) || next.mayLeave(attempt))
+        && (isAdmitted(attempt) || next.isAdmitted(attempt));
+  }
+
   /** Of the addresses that tasks try, only one is public. */
   private boolean mayLeave(Attempt attempt) {
     if (attempt.via() instanceof ViaNetwork || !(attempt.client() instanceof Replica task)) {
