@@ -387,6 +387,30 @@ class DockerNetworkTest {
     awaitInventory(Inventory.NONE);
   }
 
+  /**
+   * Engine 28 can keep a removed endpoint in its cache until it restarts, if the network is
+   * inspected meanwhile. That happens on its own bridges too.
+   */
+  @Test
+  @Order(12)
+  void emptyNetworkCanBeRemoved() {
+    for (String node : NODES) {
+      assertEquals(
+          "0",
+          docker(node, "network", "inspect", "-f", "{{len .Containers}}", "mynet")
+              .orFail()
+              .strip());
+      CommandResult removal = docker(node, "network", "rm", "mynet");
+      if (cluster.hasEngine28() && removal.err().contains("has active endpoints")) {
+        System.out.println("restarting the Engine of " + node + ": " + removal.err());
+        cluster.script("kill", "--docker", node).orFail();
+        cluster.script("start", "--docker", node).orFail();
+        removal = docker(node, "network", "rm", "mynet");
+      }
+      removal.orFail();
+    }
+  }
+
   private long packets(String node, String container) {
     return Long.parseLong(sh(node, container, "cat /sys/class/net/eth0/statistics/tx_packets"));
   }

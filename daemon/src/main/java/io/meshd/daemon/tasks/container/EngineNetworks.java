@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.api.Networks;
+import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NetworkInstances;
@@ -198,14 +199,29 @@ final class EngineNetworks {
       if (unused.isEmpty() || isMakingContainer()) {
         return;
       }
+      ErrorList errors = new ErrorList();
       for (JsonNode network : unused) {
         if (!hasContainers(network)) { // a new one may have been ready meanwhile
-          calls.delete("/networks/" + network.path("Id").asText());
+          try {
+            calls.delete("/networks/" + network.path("Id").asText());
+          } catch (RefusedException e) {
+            errors.add(withAdvice(e));
+          }
         }
       }
+      errors.throwIfAny();
+
     } finally {
       Engine.MAKING_NETWORK.unlock();
     }
+  }
+
+  /** Engine 28 can keep a removed endpoint in its cache, if the network is inspected meanwhile. */
+  private static IOException withAdvice(RefusedException refusal) {
+    return String.valueOf(refusal.getMessage()).contains("has active endpoints")
+        ? new IOException(
+            refusal.getMessage() + ", but no container: if this lasts, restart Docker", refusal)
+        : refusal;
   }
 
   /**

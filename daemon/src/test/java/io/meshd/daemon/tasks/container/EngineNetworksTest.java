@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -32,6 +33,9 @@ class EngineNetworksTest {
 
   /** Networks of containers, by ID, or by name for a container that was never started. */
   private final Set<String> containersOn = new HashSet<>();
+
+  /** IDs of the networks on which the Engine still counts a removed endpoint. */
+  private final Set<String> stuck = new HashSet<>();
 
   /** Whether another request makes each network before that of the test. */
   private boolean makesTwice;
@@ -75,6 +79,9 @@ class EngineNetworksTest {
             "DELETE",
             "/networks/{id}",
             call -> {
+              if (stuck.contains(call.param("id"))) {
+                throw new ApiException(403, "network data has active endpoints");
+              }
               made.removeIf(other -> other.path("Id").asText().equals(call.param("id")));
               call.respond(204, null);
             });
@@ -119,6 +126,17 @@ class EngineNetworksTest {
     networks.removeOthers(List::of);
     assertEquals(
         List.of("data", "data.n2"), made.stream().map(n -> n.path("Name").asText()).toList());
+  }
+
+  @Test
+  void networkThatCannotBeRemovedDoesNotKeepTheOthers() throws IOException {
+    ensure("n1", "n2", "n3");
+    stuck.add("e1");
+    IOException error = assertThrows(IOException.class, () -> networks.removeOthers(List::of));
+    assertEquals(
+        "network data has active endpoints, but no container: if this lasts, restart Docker",
+        error.getMessage());
+    assertEquals(List.of("e1"), made.stream().map(one -> one.path("Id").asText()).toList());
   }
 
   /** The Engine lists no container on the network before it has filled the container's volumes. */
