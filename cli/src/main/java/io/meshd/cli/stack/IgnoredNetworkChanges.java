@@ -102,10 +102,10 @@ final class IgnoredNetworkChanges {
       session
           .err()
           .printf(
-              "WARNING: network %s differs from the file in %s, and cannot be changed: give it another name%n",
-              name, String.join(", ", fixed));
+              "WARNING: network %s differs from the file in %s, and cannot be changed: %s%n",
+              name, String.join(", ", fixed), difference.remedy());
     }
-    Stream.concat(difference.labelProblems().stream(), difference.wrongPrefixes().stream())
+    Stream.concat(difference.labelProblems().stream(), difference.warnings().stream())
         .forEach(problem -> session.err().printf("WARNING: network %s: %s%n", name, problem));
   }
 }

@@ -267,6 +267,41 @@ class ComposeDeployTest extends MeshctlOnSimulation {
     assertTrue(result.err().contains("label meshd.default-policy has no effect"), result.err());
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      attachable: true | attachable
+      enable_ipv6: true | IPv6
+      ipam: {config: [{subnet: "fd00:52::/64"}]} | IPv6
+      driver_opts: {encrypted: ""} | encrypted
+      driver_opts: {com.docker.network.driver.mtu: "1400"} | com.docker.network.driver.mtu
+      """)
+  void warnsOfARemovedSettingThatTheNetworkKeeps(String setting, String name) {
+    String network = "networks: {default: {name: s_default, " + setting + "}}";
+    composeWith(network, "web: {}", "-d").orFail();
+    MeshctlResult unchanged = composeWith(network, "web: {}", "-d");
+    unchanged.orFail();
+    assertFalse(unchanged.err().contains("the file lacks"), unchanged.err());
+
+    MeshctlResult removed = compose("web: {}", "-d");
+    removed.orFail();
+    assertTrue(removed.err().contains("the file lacks (" + name + ")"), removed.err());
+  }
+
+  @Test
+  void advisesAnotherSubnetForANetworkWithAFixedOne() {
+    String network =
+        "networks: {default: {name: %s, internal: %s, ipam: {config: [{subnet: %s}]}}}";
+    composeWith(network.formatted("s_old", false, "10.52.0.0/24"), "web: {}", "-d").orFail();
+    composeWith(network.formatted("s_old", true, "10.52.0.0/24"), "web: {}", "-d")
+        .assertFails("give it another name and subnet");
+    composeWith(network.formatted("s_new", true, "10.52.0.0/24"), "web: {}", "-d")
+        .assertFails("overlaps");
+    composeWith(network.formatted("s_new", true, "10.52.1.0/24"), "web: {}", "-d").orFail();
+  }
+
   @Test
   void acceptsOtherSpellingsOfAnExistingNetworksSettings() {
     String network =

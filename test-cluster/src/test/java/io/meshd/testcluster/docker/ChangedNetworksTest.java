@@ -17,6 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChangedNetworksTest {
   private static final String DEPLOY = "meshctl stack deploy -d --resolve-image never edited -c ";
+  private static final String IPV6 = "driver_opts: {com.docker.network.enable_ipv6: 'true'}";
 
   private final Cluster cluster = Cluster.shared(ChangedNetworksTest.class);
   private final ProjectDirectory project = ProjectDirectory.create(cluster, "edited");
@@ -53,6 +54,11 @@ class ChangedNetworksTest {
     assertEquals("", warnings(deny, ""));
     // The comparison must not use up a file that can be read only once.
     project.sh("bash -c '" + DEPLOY + "<(cat stack.yml)'");
+
+    assertEquals("", warnings("name: edited-new, " + IPV6, ""));
+    assertEquals("", warnings("name: edited-new, " + IPV6, ""));
+    String removed = warnings("name: edited-new", "");
+    assertTrue(removed.contains("keeps settings that the file lacks (IPv6)"), removed);
   }
 
   private String warnings(String front, String back) {

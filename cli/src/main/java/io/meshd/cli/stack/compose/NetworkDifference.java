@@ -5,6 +5,7 @@ import io.meshd.api.settings.LabelKeys;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +44,13 @@ public record NetworkDifference(JsonNode wanted, JsonNode existing) {
     return changed;
   }
 
+  /** How to get a network with the {@link #fixedSettings}. The old one keeps its subnets. */
+  public String remedy() {
+    return Collections.disjoint(subnets(existing), subnets(wanted))
+        ? "give it another name"
+        : "give it another name and subnet";
+  }
+
   /** Says what to do about each of meshd's labels in the file that is not in effect. */
   public List<String> labelProblems() {
     String present = labels(existing).getOrDefault(LabelKeys.DEFAULT_POLICY, "allow");
@@ -64,8 +72,46 @@ public record NetworkDifference(JsonNode wanted, JsonNode existing) {
     return problems;
   }
 
-  /** Warnings only, because such a label may belong to another program. */
-  public List<String> wrongPrefixes() {
+  /** Differences that may be intended, and so must not fail a deploy. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>(wrongPrefixes());
+    List<String> kept = undeclaredSettings();
+    if (!kept.isEmpty()) {
+      warnings.add(
+          "the existing network keeps settings that the file lacks (%s): declare them, or %s"
+              .formatted(String.join(", ", kept), remedy()));
+    }
+    return warnings;
+  }
+
+  private List<String> undeclaredSettings() {
+    List<String> kept = new ArrayList<>();
+    if (existing.path("Attachable").asBoolean() && !wanted.path("Attachable").asBoolean()) {
+      kept.add("attachable");
+    }
+    if (hasIpv6(existing) && !hasIpv6(wanted)) {
+      kept.add("IPv6");
+    }
+    Stream.of("encrypted", "com.docker.network.driver.mtu")
+        .filter(
+            option -> existing.path("Options").has(option) && !wanted.path("Options").has(option))
+        .forEach(kept::add);
+    return kept;
+  }
+
+  private static boolean hasIpv6(JsonNode network) {
+    return network.path("EnableIPv6").asBoolean()
+        || network
+            .path("Options")
+            .path("com.docker.network.enable_ipv6")
+            .asText()
+            .matches("(?i)1|t|true")
+        || network.path("IPAM").findValuesAsText("Subnet").stream()
+            .anyMatch(subnet -> subnet.contains(":"));
+  }
+
+  /** Such a label may belong to another program. */
+  private List<String> wrongPrefixes() {
     Map<String, String> labels = new TreeMap<>();
     labelsAndOptions(wanted)
         .forEach(label -> labels.put(label.getKey(), label.getValue().asText()));

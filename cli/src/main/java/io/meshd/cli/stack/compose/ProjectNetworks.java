@@ -169,11 +169,11 @@ final class ProjectNetworks {
     List<String> changed = change.fixedSettings();
     if (!changed.isEmpty()) {
       network.refuse(
-          "the existing network differs in %s, and cannot be changed: give it another name"
-              .formatted(String.join(", ", changed)));
+          "the existing network differs in %s, and cannot be changed: %s"
+              .formatted(String.join(", ", changed), change.remedy()));
     }
     change.labelProblems().forEach(network::refuse);
-    change.wrongPrefixes().forEach(network::warn);
+    change.warnings().forEach(network::warn);
   }
 
   boolean isInternalOnly(PlannedService service) {
