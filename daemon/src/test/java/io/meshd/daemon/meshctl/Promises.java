@@ -5,6 +5,7 @@ import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.HashSet;
 import java.util.List;
@@ -49,9 +50,11 @@ record Promises(ClusterState state) {
     // A silent node keeps its task of a global service, so that task is missing.
     Set<String> nodes = new HashSet<>(availableNodes());
     tasks.stream().filter(TaskRecord::reachable).forEach(task -> nodes.add(task.nodeId()));
+    // Replicas that somebody has added meanwhile must run too.
+    long replicas = Math.max(wanted.replicas, ServiceSpecs.replicas(service.get().spec()));
     return wanted.kind == Kind.GLOBAL
         ? good.stream().map(TaskRecord::nodeId).toList().containsAll(nodes)
-        : good.stream().map(TaskRecord::slot).distinct().count() >= wanted.replicas;
+        : good.stream().map(TaskRecord::slot).distinct().count() >= replicas;
   }
 
   private boolean counts(TaskRecord task, Kind kind) {
@@ -59,8 +62,15 @@ record Promises(ClusterState state) {
     return switch (kind) {
       case REPLICATED, GLOBAL -> serves(task);
       case JOB -> complete;
-      case PERIODIC -> complete || serves(task);
+      case PERIODIC -> (complete && !hasFailedSince(task)) || serves(task);
     };
+  }
+
+  private boolean hasFailedSince(TaskRecord run) {
+    return tasks(run.serviceName())
+        .filter(task -> task.slot() == run.slot() && task.wanted())
+        .map(task -> task.status().state())
+        .anyMatch(Set.of(TaskState.FAILED, TaskState.REJECTED)::contains);
   }
 
   /** The node can be switched off. */
