@@ -130,10 +130,15 @@ final class DeployedSpecs {
     return tree.remove(List.of("Mode", "UpdateConfig", "RollbackConfig"));
   }
 
+  /** For a job, the completions that it needs. */
   private static long replicas(Services.ServiceSpec spec) {
-    return Optional.ofNullable(spec.mode())
-        .map(Services.ServiceMode::replicated)
+    Optional<Services.ServiceMode> mode = Optional.ofNullable(spec.mode());
+    return mode.map(Services.ServiceMode::replicated)
         .map(Services.Replicated::replicas)
+        .or(
+            () ->
+                mode.map(Services.ServiceMode::replicatedJob)
+                    .map(Services.ReplicatedJob::totalCompletions))
         .orElse(1L);
   }
 }

@@ -133,6 +133,15 @@ class StackUpdateTest extends MeshctlOnSimulation {
     assertEquals(exitCode, result.exitCode(), result::toString);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 1", "3, 0"})
+  void fewerCompletionsOfAJobOvertake(int completions, int exitCode) {
+    after(3, () -> meshctl("service update -d --replicas " + completions + " s_job"));
+    MeshctlResult result =
+        deploy("job: {Script: run=5s, Mode: {ReplicatedJob: {TotalCompletions: 2}}}");
+    assertEquals(exitCode, result.exitCode(), result::toString);
+  }
+
   @Test
   void deployFailsIfAnotherArrivesBeforeItsClientHasExited() {
     givenStack(web("v1", ""));
