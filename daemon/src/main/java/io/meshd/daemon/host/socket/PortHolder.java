@@ -80,18 +80,25 @@ public record PortHolder(long pid, String name) {
         || entry.address().equals(InetAddress.ofLiteral(address));
   }
 
-  /** {@code sockets}: as the links of their descriptors read. */
+  /**
+   * Searches this process first: its socket holders have the same sockets, and lower PIDs once PIDs
+   * have wrapped around. A holder also keeps a closed socket briefly, and counts as this process.
+   *
+   * @param sockets as the links of their descriptors read
+   */
   private static Optional<PortHolder> ownerOf(Set<String> sockets) {
-    for (Path process : children(Path.of("/proc"))) {
-      String pid = process.getFileName().toString();
-      if (!Character.isDigit(pid.charAt(0))) {
+    Path self = Path.of("/proc", Long.toString(ProcessHandle.current().pid()));
+    List<Path> processes = children(Path.of("/proc"));
+    processes.remove(self);
+    processes.addFirst(self);
+    for (Path process : processes) {
+      if (!Character.isDigit(process.getFileName().toString().charAt(0))) {
         continue;
       }
       for (Path descriptor : children(process.resolve("fd"))) {
         try {
           if (sockets.contains(Files.readSymbolicLink(descriptor).toString())) {
-            String name = Files.readString(process.resolve("comm")).strip();
-            return Optional.of(new PortHolder(Long.parseLong(pid), name));
+            return Optional.of(read(SocketKeeper.isOwnHolder(process) ? self : process));
           }
         } catch (IOException e) {
           // The descriptor or its process is gone.
@@ -99,6 +106,12 @@ public record PortHolder(long pid, String name) {
       }
     }
     return Optional.empty();
+  }
+
+  private static PortHolder read(Path process) throws IOException {
+    return new PortHolder(
+        Long.parseLong(process.getFileName().toString()),
+        Files.readString(process.resolve("comm")).strip());
   }
 
   private static List<Path> children(Path directory) {

@@ -458,6 +458,14 @@ public final class SocketKeeper implements DescriptorKeeper {
         file, Json.text(content).replaceFirst(",", ",\n").getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Whether a directory in /proc is that of a holder that this process has started. */
+  static boolean isOwnHolder(Path process) throws IOException {
+    List<String> status =
+        Files.readAllLines(process.resolve("status"), StandardCharsets.ISO_8859_1);
+    return status.contains("Name:\t" + NAME)
+        && status.contains("PPid:\t" + ProcessHandle.current().pid());
+  }
+
   /** Kills a holder and its session; this process's own copies of the sockets stay open. */
   private static void end(@Nullable Holder holder) {
     if (holder != null && holder.exists()) {
