@@ -28,7 +28,8 @@ public final class NodeResources {
 
   /**
    * Lists sockets without their queues, which are not always empty. A new snapshot of the Raft log
-   * comes before the old one goes, so {@link #ofDaemons} counts those.
+   * comes before the old one goes, so {@link #ofDaemons} counts those. The link that names the
+   * holder of connections exists from the first held connection until the next boot.
    */
   private static final String LIST_NODE =
       """
@@ -38,7 +39,8 @@ public final class NodeResources {
         nsenter --net=$n sh -c 'ip -o link | cut -d: -f2; ip -o addr; ip route show table all; ip rule; ip -6 rule; ss -Hltnu | awk "{print \\$1, \\$5}"'
       done | grep -v fe80 | say net
       find /run /var/lib/meshd -not -path '/run/nginx*' -not -path '*/raft/*.draft' \
-        -not -path '*/raft/meshd-*.sealed' -not -path '/run/docker/*' | say file
+        -not -path '*/raft/meshd-*.sealed' -not -path '/run/docker/*' \
+        -not -path /run/meshd/connections/meshd | say file
       iptables-save 2>/dev/null | grep '^-' | say rule
       cut -d' ' -f2 /proc/mounts | say mount
       find /sys/fs/cgroup -type d | say group
