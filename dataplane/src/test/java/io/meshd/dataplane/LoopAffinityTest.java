@@ -20,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 class LoopAffinityTest {
   private static final int CPU_FIELD = 39;
   private static final int POLICY_FIELD = 41;
+  private static final String SCHED_OTHER = "0";
   private static final String SCHED_RR = "2";
   private static final String SCHED_BATCH = "3";
 
@@ -106,6 +109,25 @@ class LoopAffinityTest {
     await()
         .atMost(Duration.ofMinutes(2))
         .until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
+  }
+
+  /** As when it has preempted the JIT compiler, and waits for that. */
+  @Test
+  void spinningLoopLosesItsPriorityUntilItContinues() throws Exception {
+    await().until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
+    FutureTask<String> spin =
+        new FutureTask<>(
+            () -> {
+              LongSupplier cpuTime = Scheduling.cpuTime();
+              long end = cpuTime.getAsLong() + Duration.ofSeconds(5).toNanos();
+              while (stat(loopOfTask, POLICY_FIELD).equals(SCHED_RR) && cpuTime.getAsLong() < end) {
+                Thread.onSpinWait();
+              }
+              return stat(loopOfTask, POLICY_FIELD);
+            });
+    node.dataplane().loops().getFirst().execute(spin);
+    assertEquals(SCHED_OTHER, spin.get());
+    await().until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
   }
 
   /**

@@ -191,6 +191,7 @@ final class DataLoop {
    * work.
    */
   void tick() {
+    scheduler.tick();
     int lost = receiver.overruns();
     if (lost != 0) {
       eventLoop.execute(() -> counters.dropUnread(DropReason.UNDERLAY_OVERRUN, lost));
@@ -216,6 +217,7 @@ final class DataLoop {
 
   /** Frees ciphers and shared memory; to be called after the loop has ended. */
   void close() {
+    scheduler.close();
     sealed.close();
     opener.close();
     if (producer != null) {

@@ -2,6 +2,7 @@ package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.loop.SchedulingPolicy.Mode;
 import io.meshd.dataplane.switching.ConcurrencyCounter;
+import io.meshd.dataplane.sys.thread.RealtimeWatchdog;
 import io.meshd.dataplane.sys.thread.Scheduling;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -9,7 +10,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 
-/** Applies {@link SchedulingPolicy} to the thread of one loop. Used by that thread only. */
+/**
+ * Applies {@link SchedulingPolicy} to the thread of one loop. Used by that thread, unless noted.
+ */
 public final class LoopScheduler {
   private static final LongAdder DATA_LOOPS_WORKED = new LongAdder();
 
@@ -17,6 +20,7 @@ public final class LoopScheduler {
   private final boolean realtimeWanted;
   private final SchedulingPolicy policy;
   private final CpuAffinity affinity = new CpuAffinity();
+  private final RealtimeWatchdog watchdog = new RealtimeWatchdog();
   private final Runnable pause = this::pause;
   private IntConsumer onWindow = _ -> {};
   private Mode mode = Mode.FOLLOW;
@@ -38,6 +42,7 @@ public final class LoopScheduler {
 
   static LoopScheduler ofDataLoop(ScheduledExecutorService loop, ConcurrencyCounter work) {
     LoopScheduler scheduler = new LoopScheduler(loop, work, true, DATA_LOOPS_WORKED);
+    loop.execute(scheduler.watchdog::watchCurrentThread);
     loop.execute(scheduler::apply);
     return scheduler;
   }
@@ -57,6 +62,7 @@ public final class LoopScheduler {
    * @param from when the turn began, by {@link System#nanoTime}
    */
   public void turn(long from, long to) {
+    watchdog.progress();
     int cpuPercent = policy.turn(from, to);
     if (cpuPercent >= 0) {
       onWindow.accept(cpuPercent);
@@ -90,6 +96,18 @@ public final class LoopScheduler {
     if (backlog) {
       policy.backlog();
     }
+  }
+
+  /** Has the loop restore its policy if the watchdog has changed it. Runs on the timer's loop. */
+  void tick() {
+    if (watchdog.takeDemotion()) {
+      loop.execute(this::apply);
+    }
+  }
+
+  /** To be called after a data loop has ended. */
+  void close() {
+    watchdog.close();
   }
 
   private void pause() {

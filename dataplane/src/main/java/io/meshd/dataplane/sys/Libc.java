@@ -75,6 +75,11 @@ public final class Libc {
         default -> -1;
       };
 
+  // The C library wraps these only from glibc 2.30 on.
+  private static final boolean AMD64 = "amd64".equals(System.getProperty("os.arch"));
+  private static final long SYS_GETTID = AMD64 ? 186 : 178;
+  private static final long SYS_TGKILL = AMD64 ? 234 : 131;
+
   // Equal on all architectures, as all numbers from 424 on (asm-generic/unistd.h).
   private static final long SYS_PIDFD_OPEN = 434;
   private static final long SYS_PIDFD_GETFD = 438;
@@ -416,6 +421,17 @@ public final class Libc {
     } finally {
       Reference.reachabilityFence(mask);
     }
+  }
+
+  /** Returns the kernel's ID of the calling thread. */
+  public static int gettid() {
+    return intResult(call(SYSCALL, SYS_GETTID, 0, 0, 0, 0, 0));
+  }
+
+  /** Sends a signal to a thread of this process. */
+  public static int tgkill(int thread, int signal) {
+    return intResult(
+        call(SYSCALL, SYS_TGKILL, ProcessHandle.current().pid(), thread, signal, 0, 0));
   }
 
   /** Returns the processor that the calling thread runs on. */

@@ -33,6 +33,7 @@ class DrainingHandleTest {
   @AfterEach
   void end() {
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    scheduler.close();
   }
 
   /** An eventfd(2), which is readable until it is read. */

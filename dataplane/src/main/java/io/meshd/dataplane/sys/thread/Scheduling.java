@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /** Sets how the kernel schedules the calling thread (sched(7)). */
 public final class Scheduling {
   private static final int CLOCK_THREAD_CPUTIME_ID = 3;
-  private static final int SCHED_RESET_ON_FORK = 0x40000000;
+  static final int SCHED_RESET_ON_FORK = 0x40000000;
   private static final String SESSION_NICE = "-5";
 
   private static final Logger LOG = LoggerFactory.getLogger(Scheduling.class);
@@ -27,6 +27,8 @@ public final class Scheduling {
     ORDINARY(0, 0),
     /** SCHED_RR, which runs before all ordinary threads. Needs CAP_SYS_NICE or RLIMIT_RTPRIO. */
     REALTIME(2, 1),
+    /** SCHED_RR, before {@link #REALTIME} too. */
+    WATCHDOG(2, 2),
     /** SCHED_BATCH: an ordinary thread that preempts no other when it wakes up. */
     BATCH(3, 0);
 
