@@ -16,13 +16,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -128,6 +131,26 @@ class LoopAffinityTest {
     node.dataplane().loops().getFirst().execute(spin);
     assertEquals(SCHED_OTHER, spin.get());
     await().until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
+  }
+
+  @Test
+  void watchdogsEndWithTheDataPlane() throws Exception {
+    for (Executor loop : node.dataplane().loops()) {
+      CompletableFuture.runAsync(() -> {}, loop).get(); // it has started its watchdog then
+    }
+    Set<Thread> others = watchdogs();
+    String at = namespaces.add("o");
+    TestNode.join(at, "10.99.1.1", namespaces.add("p"), "10.99.1.2");
+    try (TestNode _ = TestNode.withoutFlowCache(namespaces, at, "10.99.1.1")) {
+      await().until(() -> !others.containsAll(watchdogs()));
+    }
+    assertEquals(others, watchdogs());
+  }
+
+  private static Set<Thread> watchdogs() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().equals("rt-watchdog"))
+        .collect(Collectors.toSet());
   }
 
   /**
