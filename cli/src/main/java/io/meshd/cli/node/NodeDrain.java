@@ -6,6 +6,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.PeriodicWork;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.TaskWaits;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -213,30 +215,35 @@ public final class NodeDrain extends CliCommand {
       if (service.jobStatus() == null
           && status != null
           && status.runningTasks() < status.desiredTasks()) {
-        String cause =
-            api()
-                .list(
-                    Paths.TASKS,
-                    List.of(
-                        new FilterSpec("service", service.id()),
-                        new FilterSpec("desired-state", TaskState.RUNNING.word())),
-                    Tasks.Task[].class)
-                .stream()
-                .filter(task -> !task.is(TaskState.RUNNING))
-                .map(
-                    task ->
-                        ": "
-                            + Objects.requireNonNullElse(
-                                task.status().err(), "a replacement is starting"))
-                .findFirst()
-                .orElse("");
-        session()
-            .err()
-            .printf(
-                "WARNING: %s has %d of %d replicas%s%n",
-                service.spec().name(), status.runningTasks(), status.desiredTasks(), cause);
+        warnOfMissingReplicas(service, status);
       }
     }
+  }
+
+  private void warnOfMissingReplicas(Services.Service service, Services.ServiceStatus status) {
+    List<FilterSpec> filters =
+        List.of(
+            new FilterSpec("service", service.id()),
+            new FilterSpec("desired-state", TaskState.RUNNING.word()));
+    List<Tasks.Task> tasks = api().list(Paths.TASKS, filters, Tasks.Task[].class);
+    Predicate<Tasks.Task> awaitsNextRun =
+        task -> task.is(TaskState.COMPLETE) && PeriodicWork.is(service.spec());
+    long present = status.runningTasks() + tasks.stream().filter(awaitsNextRun).count();
+    if (present >= status.desiredTasks()) {
+      return;
+    }
+    String cause =
+        tasks.stream()
+            .filter(task -> !task.is(TaskState.RUNNING) && !awaitsNextRun.test(task))
+            .map(task -> task.status().err())
+            .map(error -> ": " + Objects.requireNonNullElse(error, "a replacement is starting"))
+            .findFirst()
+            .orElse("");
+    session()
+        .err()
+        .printf(
+            "WARNING: %s has %d of %d replicas%s%n",
+            service.spec().name(), present, status.desiredTasks(), cause);
   }
 
   private void warnOfQuorum(Nodes.Node drained) {

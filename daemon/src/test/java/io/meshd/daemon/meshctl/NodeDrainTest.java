@@ -55,6 +55,14 @@ class NodeDrainTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void doesNotWarnOfPeriodicWorkBetweenItsRuns() {
+    givenService("report", "--replicas 3 --restart-delay 24h", "exit=0");
+    MeshctlResult result = run(DRAIN);
+    result.assertPrints("host2 is drained");
+    assertEquals("", result.err());
+  }
+
+  @Test
   void warnsOfAServiceThatCannotRunElsewhere() {
     givenService("db", ON_HOST2, "");
     MeshctlResult result = run(DRAIN);
