@@ -5,6 +5,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
+import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
@@ -324,9 +325,20 @@ final class SlotBuilder {
     }
   }
 
-  /** When to restart a task, by the leader's clock; at once if it moves to another node. */
+  /**
+   * Whether the task is a finished run of periodic work, which must not be repeated early on
+   * another node. Swarm lets a delay that has begun elapse too (swarmkit's restart.waitRestart).
+   */
+  private boolean awaitsNextRun(TaskRecord task) {
+    return task.status().state() == TaskState.COMPLETE
+        && PeriodicWork.is(service.spec())
+        && service.isUpToDate(task)
+        && !ServiceSpecs.global(service.spec());
+  }
+
+  /** When to restart a task, by the leader's clock; usually at once if it has to move. */
   private Instant restartTime(Slot slot, TaskRecord task) {
-    if (!mayStay(task)) {
+    if (!mayStay(task) && !awaitsNextRun(task)) {
       return plan.now();
     }
     // The delay grows with the slot's failures, but they say nothing about an untried node.
