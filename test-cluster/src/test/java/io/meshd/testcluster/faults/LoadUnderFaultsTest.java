@@ -77,9 +77,12 @@ class LoadUnderFaultsTest {
   @Test
   void clusterLeaksNothingAndFailsNoRequestWithoutFault() throws Exception {
     Duration warmUp = LENGTH.dividedBy(PARTS);
-    runUnderFaults(warmUp);
+    runUnderFaults(warmUp, FAULTS);
+    // A node creates some directories and routes with its first task after a boot, and keeps them.
+    // Every node must have run tasks since its last power cut, or these would count as leaks.
+    runUnderFaults(Duration.ofMinutes(1), EnumSet.of(Fault.ROTATE_TOKENS));
     Map<String, Long> before = NodeResources.ofMachines(cluster, SharedCluster.NODES);
-    runUnderFaults(LENGTH.minus(warmUp));
+    runUnderFaults(LENGTH.minus(warmUp), FAULTS);
     await()
         .untilAsserted(
             () ->
@@ -89,7 +92,8 @@ class LoadUnderFaultsTest {
                         before, NodeResources.ofMachines(cluster, SharedCluster.NODES))));
   }
 
-  private void runUnderFaults(Duration length) throws IOException, InterruptedException {
+  private void runUnderFaults(Duration length, Set<Fault> kinds)
+      throws IOException, InterruptedException {
     seed++;
     FaultLoad load = new FaultLoad(cluster, "load-" + seed);
     load.start();
@@ -97,7 +101,7 @@ class LoadUnderFaultsTest {
     Thread churnThread = Thread.ofPlatform().daemon().start(churn);
     FaultInjector injector =
         new FaultInjector(
-            cluster, List.of("n2", "n3"), SharedCluster.NODES, FAULTS, this::awaitRecovery, seed);
+            cluster, List.of("n2", "n3"), SharedCluster.NODES, kinds, this::awaitRecovery, seed);
     List<InjectedFault> faults = new ArrayList<>();
     long end = System.nanoTime() + length.toNanos();
     do {
