@@ -10,8 +10,8 @@ import io.meshd.daemon.cluster.join.PendingJoin;
 import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.AdvertiseAddress;
+import io.meshd.daemon.node.config.ClusterPorts;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RestoreRequest;
 import io.meshd.daemon.node.role.RoleOpener;
@@ -239,7 +239,7 @@ final class ClusterEntry {
    * list a node that is down.
    */
   private void requireFreePorts(@Nullable String listen) throws IOException {
-    ControlListener.requireFree(roles.listenAddress(listen));
-    ControlListener.requireFree(new InetSocketAddress(config.gossipPort()));
+    ClusterPorts.requireFree(roles.listenAddress(listen));
+    ClusterPorts.requireFree(new InetSocketAddress(config.gossipPort()));
   }
 }

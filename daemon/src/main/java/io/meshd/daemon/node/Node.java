@@ -158,7 +158,6 @@ public final class Node implements AutoCloseable {
   void listenAs(NodeIdentity identity) throws IOException {
     ActiveNode node = requireActive();
     control.close();
-    // Gossip first: it waits while a program that has just started holds copies of all sockets.
     node.forwarding().peers().listenOn(gossipIp(identity));
     limitGossipSegments();
     roles.listen(identity, node.role().credentials());

@@ -1,12 +1,9 @@
 package io.meshd.daemon.node.config;
 
 import io.meshd.daemon.host.linux.ToolRun;
-import io.meshd.daemon.host.socket.PortConflict;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.FileChannel;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -112,20 +109,6 @@ public record StartupChecks(Path processStatus, Path tun, String searchPath) {
       throw new StartupException("socket " + socket + " is in use: another meshd is running");
     } catch (IOException e) {
       // refused: the file's owner is dead
-    }
-  }
-
-  /** Checks that a TCP address can be bound; the error names the port's holder, if found. */
-  public static void checkPort(InetSocketAddress address) throws StartupException {
-    try (ServerSocketChannel channel = ServerSocketChannel.open()) {
-      channel.bind(address);
-    } catch (IOException e) {
-      int port = address.getPort();
-      String setting = "listen-addr or gossip-port in meshd.yaml";
-      throw new StartupException(
-          PortConflict.isCauseOf(e)
-              ? String.valueOf(PortConflict.explain(e, port, setting, "tcp").getMessage())
-              : "port " + port + "/tcp cannot be bound: " + e.getMessage());
     }
   }
 }

@@ -4,8 +4,7 @@ import io.meshd.daemon.cluster.control.NodeAuthorizer;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.PeerAuthorizer;
-import io.meshd.daemon.node.config.StartupChecks;
-import io.meshd.daemon.node.config.StartupException;
+import io.meshd.daemon.node.config.ClusterPorts;
 import io.meshd.daemon.raft.transport.ManagerTransport;
 import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.NodeCredentials;
@@ -24,8 +23,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /** Listens on :2377, and opens the Raft log, whose members connect there too. */
@@ -44,29 +46,12 @@ public final class ControlListener {
    * @throws IOException in one sentence when the port is taken
    */
   void open(InetSocketAddress address, NodeCredentials credentials) throws IOException {
-    requireFree(address);
-    server.openTls(
-        address,
-        TlsContexts.server(credentials, List.of(ManagerTransport.PROTOCOL, ControlRoutes.BEATS)),
-        new KnownNodes(),
-        Map.of(ManagerTransport.PROTOCOL, this::serve, ControlRoutes.BEATS, this::serveBeats));
-  }
-
-  /**
-   * Checks that a TCP port can be bound.
-   *
-   * @throws IOException if it cannot; the message is one sentence and names the program that has
-   *     the port
-   */
-  public static void requireFree(InetSocketAddress address) throws IOException {
-    try {
-      StartupChecks.checkPort(address);
-    } catch (StartupException e) {
-      String text = String.valueOf(e.getMessage());
-      // Docker's clients match the system's words.
-      throw new IOException(
-          text.contains(" is already in use") ? text + " (address already in use)" : text, e);
-    }
+    Supplier<SSLEngine> engines =
+        TlsContexts.server(credentials, List.of(ManagerTransport.PROTOCOL, ControlRoutes.BEATS));
+    Map<String, Consumer<Channel>> protocols =
+        Map.of(ManagerTransport.PROTOCOL, this::serve, ControlRoutes.BEATS, this::serveBeats);
+    ClusterPorts.bindWhenFree(
+        address, () -> server.openTls(address, engines, new KnownNodes(), protocols));
   }
 
   /** Hands over a node's connection for beats; closes it while this node is no manager. */

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -79,21 +77,6 @@ class StartupChecksTest {
           () -> StartupChecks.checkSocket(socket));
     }
     StartupChecks.checkSocket(socket);
-  }
-
-  @Test
-  void errorNamesHolderOfPort() throws Exception {
-    InetSocketAddress any = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
-    try (ServerSocketChannel server = ServerSocketChannel.open().bind(any)) {
-      InetSocketAddress taken = (InetSocketAddress) server.getLocalAddress();
-      assertSays(
-          "port "
-              + taken.getPort()
-              + "/tcp is already in use by java (PID "
-              + PID
-              + "): stop it, or choose another port with listen-addr or gossip-port in meshd.yaml",
-          () -> StartupChecks.checkPort(taken));
-    }
   }
 
   @Test
