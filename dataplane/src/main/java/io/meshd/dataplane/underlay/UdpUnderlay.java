@@ -66,6 +66,12 @@ public final class UdpUnderlay implements AutoCloseable {
    */
   private static final Duration UNTIL_PORT_IS_FREE = Duration.ofSeconds(5);
 
+  /**
+   * How long to wait otherwise. A program that this process is starting has copies of all its
+   * sockets until the exec, also of one that was closed since.
+   */
+  private static final Duration UNTIL_COPIES_CLOSE = Duration.ofSeconds(1);
+
   /** Begins the name of the receiving socket while it has another port. */
   private static final String BESIDE = "beside ";
 
@@ -168,7 +174,7 @@ public final class UdpUnderlay implements AutoCloseable {
    */
   private static UdpSocket bindWhenFree(InetAddress address, int port, String name, boolean wait)
       throws IOException {
-    long until = System.nanoTime() + (wait ? UNTIL_PORT_IS_FREE.toNanos() : 0);
+    long until = System.nanoTime() + (wait ? UNTIL_PORT_IS_FREE : UNTIL_COPIES_CLOSE).toNanos();
     while (true) {
       try {
         return UdpSocket.bind(address, port, name);

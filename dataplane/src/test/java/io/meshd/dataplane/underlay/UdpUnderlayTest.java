@@ -14,6 +14,9 @@ import java.net.DatagramSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +40,25 @@ class UdpUnderlayTest {
       assertEquals(2 * (1 + 2), ports.size(), ports.toString());
       assertEquals(
           List.of(), ports.stream().filter(port -> port >= 32_768 && port <= 60_999).toList());
+    }
+  }
+
+  /** Until its exec, each program has copies of this process's sockets. */
+  @Test
+  void opensAgainWhileProgramsStart() throws Exception {
+    try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+      Future<?> programs =
+          executor.submit(
+              () -> {
+                for (int i = 0; i < 50; i++) {
+                  assertEquals(0, new ProcessBuilder("true").start().waitFor());
+                }
+                return null;
+              });
+      while (!programs.isDone()) {
+        UdpUnderlay.open(LOCAL, 14_791, DescriptorKeeper.NONE, true, true).close();
+      }
+      programs.get();
     }
   }
 
