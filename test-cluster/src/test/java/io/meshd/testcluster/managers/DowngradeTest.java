@@ -15,6 +15,9 @@ import org.junit.jupiter.api.Test;
 class DowngradeTest {
   private static final int PORT = 8080;
 
+  /** The last release that ignores {@code allow-to}. */
+  private static final String WITHOUT_ALLOW_TO = "0.6";
+
   @Test
   void workersContainersKeepTheirNamesAndTraffic() throws Exception {
     try (ReleasedCluster nodes =
@@ -47,8 +50,7 @@ class DowngradeTest {
   @Test
   @LongTier
   void releasedWorkerStartsNoTaskWithAllowTo() throws Exception {
-    try (ReleasedCluster nodes =
-        new ReleasedCluster(getClass(), ReleasedCluster.PREVIOUS, 1, 1, false)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), WITHOUT_ALLOW_TO, 1, 1, false)) {
       Cluster cluster = nodes.cluster();
       ServiceCommands services = new ServiceCommands(cluster);
       String released = workersVersion(cluster);
@@ -69,7 +71,7 @@ class DowngradeTest {
       // Without a leader nobody drains the worker, and it restarts tasks by itself.
       cluster.stop("n1");
       cluster.script("stop", "--replaced", "n2").orFail();
-      cluster.startReleased("n2", ReleasedCluster.PREVIOUS);
+      cluster.startReleased("n2", WITHOUT_ALLOW_TO);
       for (String starts : List.of("2", "3")) {
         cluster.sh("n2", "touch /run/starts/end-jail /run/starts/end-free");
         await().until(() -> cluster.sh("n2", "wc -l </run/starts/free"), starts::equals);
