@@ -2,6 +2,7 @@ package io.meshd.cli.command;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.DrainTimeout;
@@ -29,6 +30,7 @@ public final class TaskWaits {
     return !isStopping(task)
         && (task.is(TaskState.PREPARING)
             || task.is(TaskState.STARTING)
+            || task.is(TaskHealth.STARTING)
             || (task.is(TaskState.RUNNING) && Tasks.OPENING.equals(task.status().message())));
   }
 

@@ -246,7 +246,7 @@ final class Convergence {
 
   private void checkStillDone(Iterable<Tasks.Task> tasks) {
     for (Tasks.Task task : tasks) {
-      done = done && task.is(TaskState.RUNNING);
+      done = done && task.runsWell();
     }
   }
 

@@ -110,7 +110,7 @@ final class MoveWatch {
     boolean done =
         old == null
             && next != null
-            && next.is(TaskState.RUNNING)
+            && next.runsWell()
             && !Tasks.OPENING.equals(next.status().message());
     String to = next == null ? move.to() : hostnames.getOrDefault(next.nodeId(), move.to());
     progress.show(

@@ -1,6 +1,5 @@
 package io.meshd.cli.service;
 
-import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import java.util.Comparator;
 import java.util.List;
@@ -39,9 +38,9 @@ final class TaskStates {
     return task.slot() == null ? 0 : task.slot();
   }
 
-  /** Whether a task runs and is not to end. */
+  /** Whether a task runs in good health, and is not to end. */
   static boolean isRunning(Tasks.Task task) {
-    return !ended(task.desiredState()) && task.is(TaskState.RUNNING);
+    return !ended(task.desiredState()) && task.runsWell();
   }
 
   /**

@@ -2,38 +2,42 @@ package io.meshd.cli.stack;
 
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.service.Progress;
+import io.meshd.cli.stack.compose.StartCondition;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** The services that a deploy holds back until their dependencies are ready. */
 final class DeployStages {
-  /** Each one's unmet dependencies. */
-  private final Map<String, Set<String>> held = new LinkedHashMap<>();
+  /** Each one's unmet dependencies, by name. */
+  private final Map<String, Map<String, StartCondition>> held = new LinkedHashMap<>();
 
   private final Set<String> optional = new HashSet<>();
   private final Consumer<String> sender;
   private final boolean detach;
 
   /**
-   * @param dependencies of each service, and whether it requires them
+   * @param dependencies of each service, in an order in which the services can start
    * @param detach whether the deploy ends when it has sent the last service
    */
   DeployStages(
-      Map<String, Map<String, Boolean>> dependencies, Consumer<String> sender, boolean detach) {
+      Map<String, Map<String, StartCondition>> dependencies,
+      Consumer<String> sender,
+      boolean detach) {
     this.sender = sender;
     this.detach = detach;
     dependencies.forEach(
         (name, targets) -> {
-          held.put(name, new TreeSet<>(targets.keySet()));
+          held.put(name, new TreeMap<>(targets));
           optional.addAll(targets.keySet());
         });
     optional.removeIf(
         name ->
-            dependencies.values().stream().anyMatch(targets -> targets.getOrDefault(name, false)));
+            dependencies.values().stream()
+                .anyMatch(targets -> targets.containsKey(name) && targets.get(name).required()));
   }
 
   /** For a stack file, whose services the docker client has sent. */
@@ -58,9 +62,40 @@ final class DeployStages {
     held.values().forEach(targets -> targets.remove(dependency));
   }
 
-  /** Whether there are services to send in spite of these failed ones. */
-  boolean continuesWithout(Set<String> failed) {
-    return !held.isEmpty() && optional.containsAll(failed);
+  /** Ends the waits that need only the service's start. */
+  void releaseStarted(String dependency) {
+    held.values()
+        .forEach(
+            targets ->
+                targets.computeIfPresent(dependency, (_, one) -> one.onlyStart() ? null : one));
+  }
+
+  /** Ends the waits that do not need this failed or unhealthy service to be ready. */
+  void releaseFailed(String dependency) {
+    held.values()
+        .forEach(
+            targets ->
+                targets.computeIfPresent(
+                    dependency, (_, one) -> one.needsReadiness() ? one : null));
+  }
+
+  /**
+   * Whether there are services to send in spite of the failed ones. Those that are merely {@code
+   * unhealthy} hold back only the services that need them, as under Compose.
+   */
+  boolean continuesWithout(Set<String> failed, Set<String> unhealthy) {
+    Set<String> blocked = new HashSet<>();
+    held.forEach(
+        (name, targets) ->
+            targets.forEach(
+                (target, condition) -> {
+                  if (blocked.contains(target)
+                      || (unhealthy.contains(target) && condition.needsReadiness())) {
+                    blocked.add(name);
+                  }
+                }));
+    return blocked.size() < held.size()
+        && failed.stream().allMatch(name -> optional.contains(name) || unhealthy.contains(name));
   }
 
   boolean allSent() {
@@ -77,7 +112,7 @@ final class DeployStages {
             progress.show(
                 name,
                 HumanText.ellipsis(
-                    "waiting for " + String.join(", ", targets),
+                    "waiting for " + String.join(", ", targets.keySet()),
                     Math.max(12, 76 - name.length()))));
   }
 

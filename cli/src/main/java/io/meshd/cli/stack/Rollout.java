@@ -4,6 +4,7 @@ import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
@@ -35,7 +36,7 @@ record Rollout(
     long skippedNodes,
     Map<String, Nodes.Node> nodes) {
   /** Docker's default monitor time. The leader also reacts to a change within it. */
-  private static final Duration STABLE = Duration.ofSeconds(5);
+  static final Duration STABLE = Duration.ofSeconds(5);
 
   private static final Duration RECENT = Duration.ofMinutes(2);
 
@@ -98,6 +99,15 @@ record Rollout(
           update.is(UpdateState.ROLLBACK_STARTED) ? State.WAITING : State.FAILED,
           update.message() + lastError(outdated),
           Duration.ZERO,
+          ids);
+    }
+    List<Tasks.Task> unhealthy = replicas.stream().filter(this::isUnhealthy).toList();
+    if (!unhealthy.isEmpty()) {
+      // The leader may yet roll the update back.
+      return new Verdict(
+          update.is(UpdateState.UPDATING) ? State.WAITING : State.FAILED,
+          count + lastError(unhealthy),
+          STABLE,
           ids);
     }
     // As in Swarm, a one-shot task that completes quickly pauses its update.
@@ -216,8 +226,31 @@ record Rollout(
   private boolean isGood(Tasks.Task task) {
     return isComplete(task)
         || (task.desires(TaskState.RUNNING)
-            && task.is(TaskState.RUNNING)
+            && task.runsWell()
             && node(task).filter(TaskWaits::isLost).isEmpty());
+  }
+
+  private boolean isUnhealthy(Tasks.Task task) {
+    return !isJob() && isWanted(task) && task.is(TaskHealth.UNHEALTHY);
+  }
+
+  /** Whether a task fails its health check, and runs on. */
+  boolean hasUnhealthyTask() {
+    return current.stream().anyMatch(this::isUnhealthy);
+  }
+
+  /**
+   * The tasks that have taken over, and run whatever their health; none while an old one serves.
+   */
+  List<String> started() {
+    Services.UpdateStatus update = service.updateStatus();
+    if (isJob() || hasOldTasks() || (update != null && update.rollback())) {
+      return List.of();
+    }
+    return current.stream()
+        .filter(task -> isWanted(task) && task.status().health() != null)
+        .map(Tasks.Task::id)
+        .toList();
   }
 
   private static boolean isWanted(Tasks.Task task) {

@@ -34,6 +34,9 @@ final class StackWatch {
   /** Time for another deploy to create an awaited service. */
   private static final Duration MISSING = Duration.ofMinutes(1);
 
+  private static final String UNHEALTHY_HINT =
+      "\nAn unhealthy task runs on, as under Compose. If it is only slow to start, deploy again once it is healthy.";
+
   private final Session session;
   private final WaitClock clock;
   private final String stack;
@@ -53,6 +56,7 @@ final class StackWatch {
     Rollout rollout;
     Rollout.Verdict verdict;
     long sinceNanos = clock.nanoTime();
+    long startedNanos = sinceNanos;
 
     Watched(Rollout first) {
       rollout = first;
@@ -61,6 +65,7 @@ final class StackWatch {
 
     void update(Rollout next) {
       Rollout.Verdict before = verdict;
+      startedNanos = rollout.started().equals(next.started()) ? startedNanos : clock.nanoTime();
       rollout = next;
       verdict = next.judge(clock.now());
       sinceNanos = before.equals(verdict) ? sinceNanos : clock.nanoTime();
@@ -72,6 +77,12 @@ final class StackWatch {
 
     boolean is(Rollout.State state) {
       return verdict.state() == state && clock.nanoTime() - sinceNanos >= verdict.proof().toNanos();
+    }
+
+    /** Whether a task has run for a while, whatever its health. */
+    boolean hasStarted() {
+      return !rollout.started().isEmpty()
+          && clock.nanoTime() - startedNanos >= Rollout.STABLE.toNanos();
     }
 
     Optional<String> awaited() {
@@ -172,11 +183,21 @@ final class StackWatch {
     own()
         .filter(one -> one.is(Rollout.State.FAILED))
         .forEach(one -> failures.put(one.name(), one.describe("")));
-    if (!failures.isEmpty() && !stages.continuesWithout(failures.keySet())) {
+    Set<String> unhealthy =
+        own()
+            .filter(one -> failures.containsKey(one.name()) && one.rollout.hasUnhealthyTask())
+            .map(Watched::name)
+            .collect(Collectors.toSet());
+    if (!failures.isEmpty() && !stages.continuesWithout(failures.keySet(), unhealthy)) {
       throw new Failure(
-          "the deploy of stack " + stack + " has failed:" + String.join("", failures.values()));
+          "the deploy of stack "
+              + stack
+              + " has failed:"
+              + String.join("", failures.values())
+              + (unhealthy.isEmpty() ? "" : UNHEALTHY_HINT));
     }
-    failures.keySet().forEach(stages::release);
+    failures.keySet().forEach(stages::releaseFailed);
+    own().filter(Watched::hasStarted).map(Watched::name).forEach(stages::releaseStarted);
     own().filter(one -> one.is(Rollout.State.DONE)).map(Watched::name).forEach(stages::release);
     return stages.allSent() && own().allMatch(one -> one.is(Rollout.State.DONE));
   }

@@ -129,6 +129,9 @@ public final class Paths {
   /** {@code GET} on a manager: {@link Stats}. */
   public static final String STATS = MESH + "/stats";
 
+  /** The {@link NodeContainer}s of the node {@code {id}}. */
+  public static final String NODE_CONTAINERS = MESH + "/nodes/{id}/containers";
+
   public static final String GOSSIP = MESH + "/gossip";
 
   /** {@code GET}: {@link Mesh.GossipKeys}, for root only. */

@@ -45,9 +45,20 @@ public final class Tasks {
     public boolean desires(TaskState state) {
       return state.matches(desiredState);
     }
+
+    public boolean is(TaskHealth health) {
+      return is(TaskState.RUNNING) && health.matches(status.health);
+    }
+
+    /** Whether the task runs, and its health is good. */
+    public boolean runsWell() {
+      return is(TaskState.RUNNING) && TaskHealth.isGood(status.health);
+    }
   }
 
-  /** {@code state}: a {@link TaskState}. */
+  /**
+   * {@code state}: a {@link TaskState}. {@code health}: meshd's own field, a {@link TaskHealth}.
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record TaskStatus(
       @JsonProperty("Timestamp") String timestamp,
@@ -55,7 +66,8 @@ public final class Tasks {
       @JsonProperty("Message") @Nullable String message,
       @JsonProperty("Err") @Nullable String err,
       @JsonProperty("ContainerStatus") @Nullable ContainerStatus containerStatus,
-      @JsonProperty("PortStatus") @Nullable PortStatus portStatus) {
+      @JsonProperty("PortStatus") @Nullable PortStatus portStatus,
+      @Extension @JsonProperty("Health") @Nullable String health) {
     /** Whether the task has ended for good. */
     public boolean hasEnded() {
       TaskState known = ApiEnum.find(TaskState.values(), state);

@@ -25,6 +25,7 @@ import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.rest.LocalNode;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.container.ClusterExecRoutes;
+import io.meshd.daemon.rest.container.NodeContainerRoutes;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.NodeRecord;
@@ -128,6 +129,7 @@ final class NodeApi implements AutoCloseable {
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
     new ClusterExecRoutes(cluster, node.active().map(NodeApi::execParts), config.socket())
         .addTo(routes);
+    new NodeContainerRoutes(cluster, engine).addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);

@@ -17,6 +17,7 @@ import io.meshd.daemon.observe.doctor.cluster.HistoryCheck;
 import io.meshd.daemon.observe.doctor.cluster.QuorumCheck;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StateSizeCheck;
+import io.meshd.daemon.observe.doctor.engine.ComposeContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.CutOffContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineCheck;
 import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
@@ -123,6 +124,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
     doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
     doctor.add("engine", new EngineCheck(here, engine));
+    doctor.add("engine", new ComposeContainerCheck(here, engine));
     doctor.add("engine", new OverlayDefaultsCheck(state));
     doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
     doctor.add("connections", new ConnectionCheck(node::counters));

@@ -6,6 +6,7 @@ import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeTasks implements AutoCloseable {
   private final OpenParts opened = new OpenParts();
+  private final String nodeId;
   private final TaskSupervisor processes;
   private final Engine engine;
   private final ContainerSupervisor containers;
@@ -67,7 +69,7 @@ final class NodeTasks implements AutoCloseable {
       Function<String, @Nullable String> registryAuth,
       PayloadFolders.Source payloadFiles)
       throws IOException {
-
+    this.nodeId = nodeId;
     payloads = new PayloadFolders(config.runDir().resolve("payloads"), payloadFiles);
     NodePlumbing plumbing = forwarding.plumbing();
     try {
@@ -177,6 +179,8 @@ final class NodeTasks implements AutoCloseable {
 
   /** Takes the node's part of each state. */
   void onState(ClusterState part) {
+    NodeRecord node = part.nodes().get(nodeId);
+    containers.onNodeLabels(node == null ? null : node.spec().labels());
     states.onState(part);
     reconciler.onState(part);
   }

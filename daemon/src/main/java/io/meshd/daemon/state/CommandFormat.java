@@ -149,8 +149,11 @@ public final class CommandFormat {
   /** The cluster's choice of the eBPF fast path. */
   static final int FLOW_CACHE = 15;
 
+  /** Tasks with Compose's life cycle, which report their health apart from their state. */
+  public static final int COMPOSE_LIFE_CYCLE = 16;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = VOLUME_HOMES;
+  public static final int CURRENT = COMPOSE_LIFE_CYCLE;
 
   /** The format of managers that announce none and of entries without a number. */
   public static final int FIRST = 1;

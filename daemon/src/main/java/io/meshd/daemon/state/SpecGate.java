@@ -6,6 +6,7 @@ import io.meshd.api.Services.EndpointSpec;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.WaitFor;
@@ -76,13 +77,20 @@ public record SpecGate<V>(
                   CommandFormat.STAND_IN_ADDRESSES,
                   port -> ServiceSpecs.preservesStrictly(port) ? publishedPort(port) : null)
               .onAllNodes("a port with preserve-strict", _ -> true),
+          // Old log entries may have any label, so LABELS has the managers' part of this gate.
+          ofTask(CommandFormat.COMPOSE_LIFE_CYCLE, _ -> false)
+              .onTasksNode("Compose's life cycle", ComposeLabels::isUsedBy),
           ofEndpoint(CommandFormat.EXCLUSIVE_ADDRESSES, EndpointSpec::floatingExclusive)
               .onAllNodes("an exclusive floating address", exclusive -> exclusive));
 
   /** The labels of services that the leader reads, and that have no field in the spec. */
   private static final List<Label<ServiceSpec>> LABELS =
       List.of(
-          new Label<>(CommandFormat.START_ORDER, WaitFor.KEY, spec -> !WaitFor.of(spec).isEmpty()));
+          new Label<>(CommandFormat.START_ORDER, WaitFor.KEY, spec -> !WaitFor.of(spec).isEmpty()),
+          new Label<>(
+              CommandFormat.COMPOSE_LIFE_CYCLE,
+              ComposeLabels.PLAIN,
+              spec -> ComposeLabels.isPlain(spec.taskTemplate())));
 
   /** The label of secrets and configs. It needs its format only when the content changes. */
   public static final Label<Map<String, String>> REPLACEABLE =

@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,7 @@ public record TaskRecord(
    *     already, such as 80/tcp; null for any other task
    * @param listeners the number of its listening TCP ports when it last shared its slot with
    *     another task, or {@link #UNCOUNTED}; null before
+   * @param health a {@link TaskHealth}; null for a task that runs only while it is healthy
    */
   public record Status(
       TaskState state,
@@ -68,13 +70,14 @@ public record TaskRecord(
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String containerId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String imageId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer listeners) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer listeners,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health) {
     /** A health check says that the task is ready, or its ports cannot be told from its node's. */
     public static final int UNCOUNTED = -1;
 
     private static final int MAX_ERROR_CHARS = 2000;
 
-    /** A status without a count of listeners. */
+    /** A status without a count of listeners, and without health. */
     public Status(
         TaskState state,
         String timestamp,
@@ -97,6 +100,7 @@ public record TaskRecord(
           containerId,
           imageId,
           openPorts,
+          null,
           null);
     }
 
@@ -114,6 +118,16 @@ public record TaskRecord(
     /** Whether the task's process runs: Docker's users call this running. */
     public boolean started() {
       return state == TaskState.RUNNING || openPorts != null;
+    }
+
+    /** Whether the task runs, and is healthy as far as its node can tell. */
+    public boolean runsWell() {
+      return state == TaskState.RUNNING && TaskHealth.isGood(health);
+    }
+
+    /** Whether the task runs, and reports this health. */
+    public boolean reports(TaskHealth value) {
+      return state == TaskState.RUNNING && value.matches(health);
     }
 
     /** The state that users see. */
@@ -161,11 +175,28 @@ public record TaskRecord(
           containerId == null ? null : cut.apply(containerId),
           imageId == null ? null : cut.apply(imageId),
           openPorts,
-          listeners);
+          listeners,
+          health);
     }
 
     public Status withListeners(@Nullable Integer count) {
       return copy(err, hostPorts, openPorts, count);
+    }
+
+    public Status withHealth(@Nullable String other) {
+      return new Status(
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts,
+          listeners,
+          other);
     }
 
     public Status withoutPorts() {
@@ -182,12 +213,34 @@ public record TaskRecord(
         @Nullable List<String> open,
         @Nullable Integer count) {
       return new Status(
-          state, timestamp, message, error, pid, exitCode, host, containerId, imageId, open, count);
+          state,
+          timestamp,
+          message,
+          error,
+          pid,
+          exitCode,
+          host,
+          containerId,
+          imageId,
+          open,
+          count,
+          health);
     }
 
     public Status in(TaskState other, String since) {
       return new Status(
-          other, since, message, err, pid, exitCode, hostPorts, containerId, imageId, null);
+          other,
+          since,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          null,
+          null,
+          health);
     }
   }
 
@@ -235,6 +288,11 @@ public record TaskRecord(
   /** Whether the task takes new connections, perhaps not yet on all its published ports. */
   public boolean serving() {
     return status.answers() && desiredState == TaskState.RUNNING;
+  }
+
+  /** Whether the task is {@link #serving}, and not merely because its health check only reports. */
+  public boolean servesWell() {
+    return serving() && TaskHealth.isGood(status.health());
   }
 
   /** Whether the task only keeps its current connections, until it exits. */

@@ -123,7 +123,13 @@ public final class ComposePlan {
               PlannedService target = services.get(key);
               if (target != null) {
                 target.mustComplete |= condition.text().equals("service_completed_successfully");
-                service.dependencies.add(new PlannedService.Dependency(target, required, restart));
+                service.dependencies.add(
+                    new PlannedService.Dependency(
+                        target,
+                        new StartCondition(
+                            required,
+                            !condition.isSet() || condition.text().equals("service_started")),
+                        restart));
               } else if (required) {
                 entry.refuse("that service is in no active profile");
               }
@@ -246,15 +252,16 @@ public final class ComposePlan {
     payloads.forEach(kind -> kind.store(out));
   }
 
-  /** For each service's name, the services for which it waits, and whether it requires them. */
-  public Map<String, Map<String, Boolean>> dependencies() {
-    Map<String, Map<String, Boolean>> all = new LinkedHashMap<>();
+  /** For each service's name, the services for which it waits. */
+  public Map<String, Map<String, StartCondition>> dependencies() {
+    Map<String, Map<String, StartCondition>> all = new LinkedHashMap<>();
     for (PlannedService service : inStartOrder()) {
       all.put(
           service.name,
           service.dependencies.stream()
               .collect(
-                  Collectors.toMap(one -> one.target().name, PlannedService.Dependency::required)));
+                  Collectors.toMap(
+                      one -> one.target().name, PlannedService.Dependency::condition)));
     }
     return all;
   }

@@ -33,7 +33,7 @@ final class PlannedService {
   boolean mustComplete;
 
   /** {@code restart}: whether a change of the target also replaces this service's tasks. */
-  record Dependency(PlannedService target, boolean required, boolean restart) {}
+  record Dependency(PlannedService target, StartCondition condition, boolean restart) {}
 
   PlannedService(String key, Setting file, ExistingStack stack) {
     this.key = key;

@@ -2,10 +2,12 @@ package io.meshd.daemon.cluster.control;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.TaskHealth;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
@@ -105,7 +107,8 @@ public final class NodeInput {
         text(sent.containerId(), MAX_NAME),
         text(sent.imageId(), MAX_NAME),
         open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList(),
-        sent.listeners());
+        sent.listeners(),
+        ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health());
   }
 
   static ImagePull.Result pull(ImagePull.Result sent) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterState;
@@ -77,7 +78,7 @@ public final class Rebalancing {
       return false;
     }
     return task.desiredState() == TaskState.RUNNING
-        ? task.status().state() != TaskState.RUNNING
+        ? task.status().state() != TaskState.RUNNING || task.status().reports(TaskHealth.STARTING)
         : !task.status().state().terminal();
   }
 

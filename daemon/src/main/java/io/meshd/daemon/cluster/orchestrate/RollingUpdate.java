@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.PeriodicWork;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * complete when every first task has been monitored for that time. Once the last slot has its new
  * task, the monitor time is longer than the delay, as in Swarm: no later slot would show that the
  * tasks crash.
+ *
+ * <p>A task that reports its {@link TaskHealth} runs from its start, so its health counts instead:
+ * it is monitored once it is healthy, and a failure while it is unhealthy.
  */
 final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
@@ -85,6 +89,9 @@ final class RollingUpdate {
     }
     slots.forEach(this::endReplaced);
     if (service.updatePaused()) {
+      if (hasRecovered(slots)) {
+        complete(slots);
+      }
       return;
     }
     Services.UpdateStatus shown = service.updateStatus();
@@ -118,6 +125,15 @@ final class RollingUpdate {
         .forEach(this::replace);
     pulls.ask();
     explainWait();
+  }
+
+  /** Whether the pause was for unhealthy tasks, which have all become healthy since. */
+  private boolean hasRecovered(Collection<Slot> slots) {
+    return slots.stream().noneMatch(this::needsUpdate)
+        && !slots.isEmpty()
+        && slots.stream()
+            .map(updated::first)
+            .allMatch(first -> first != null && first.status().reports(TaskHealth.HEALTHY));
   }
 
   /** Says that the update waits for a pull, or takes back a reason that no longer holds. */
@@ -257,7 +273,7 @@ final class RollingUpdate {
 
   /** After a rollback the current task is the older one, and has nothing to catch up with. */
   private boolean canTakeOver(Slot slot, TaskRecord task) {
-    return task.status().state() == TaskState.RUNNING
+    return task.status().runsWell()
         && slot.live.stream()
             .skip(slot.live.indexOf(task) + 1L)
             .allMatch(old -> succession.isReady(task, old));
@@ -281,7 +297,7 @@ final class RollingUpdate {
   /** Whether the task has run, or has been over, for that time by the leader's clock. */
   private boolean elapsed(TaskRecord task, Duration time) {
     boolean ended = task.status().state().terminal();
-    if (!ended && task.status().state() != TaskState.RUNNING) {
+    if (!ended && !task.status().runsWell() && !task.status().reports(TaskHealth.UNHEALTHY)) {
       return false;
     }
     // Not updatedAt for an ended task: its record changes again when a successor is created.
@@ -321,6 +337,9 @@ final class RollingUpdate {
   }
 
   private boolean hasFailed(Slot slot, TaskRecord first, Instant allReplacedAt) {
+    if (first.status().reports(TaskHealth.UNHEALTHY)) {
+      return true;
+    }
     if (!RestartTiming.endedByItself(first) || isPeriodicCompletion(first)) {
       return false;
     }
@@ -386,7 +405,9 @@ final class RollingUpdate {
     String cause =
         failed.isEmpty()
             ? "because " + noImage.getFirst()
-            : "due to failure or early termination of task " + failed.getFirst().id();
+            : failed.getFirst().status().reports(TaskHealth.UNHEALTHY)
+                ? "because task " + failed.getFirst().id() + " is unhealthy"
+                : "due to failure or early termination of task " + failed.getFirst().id();
     Services.ServiceSpec previous = service.previousSpec();
     if (service.rolledBack()) {
       plan.updateStatus(service, UpdateState.ROLLBACK_PAUSED, "rollback paused " + cause);

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.TaskHealth;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.StateListener;
@@ -74,7 +75,7 @@ final class TaskStarts implements StateListener {
     if (task.status().state().terminal()) {
       return;
     }
-    if (!task.status().started()) {
+    if (!task.status().started() || !TaskHealth.isGood(task.status().health())) {
       starts.putIfAbsent(task.id(), NOT_YET);
     } else if (starts.getOrDefault(task.id(), NOT_YET).equals(NOT_YET)) {
       starts.put(task.id(), Times.parse(task.status().timestamp(), Instant.MIN));

@@ -22,6 +22,7 @@ import io.meshd.daemon.observe.doctor.access.RuleFindings;
 import io.meshd.daemon.observe.doctor.access.SocketFindings;
 import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
+import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
 import io.meshd.daemon.observe.doctor.cluster.PayloadFindings;
 import io.meshd.daemon.observe.doctor.cluster.SchedulerFindings;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
@@ -181,6 +182,7 @@ public final class DoctorRoutes {
     findings.addAll(ServiceCheck.of(hostname.get(), proposer.state(), clock.instant()));
     findings.addAll(StartOrderFindings.of(hostname.get(), proposer.state()));
     findings.addAll(VolumeFindings.of(hostname.get(), proposer.state(), clock.instant()));
+    findings.addAll(ComposeFindings.of(hostname.get(), proposer.state()));
     findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
     findings.addAll(PayloadFindings.of(hostname.get(), proposer.state()));
     findings.addAll(SocketFindings.of(hostname.get(), proposer.state()));

@@ -98,6 +98,10 @@ public final class HealthRoutes {
         ServiceSpecs.publishesIngress(service.ports())
             ? judgePorts(service, served, exchange.flag("local"), answer)
             : judgeTasks(service, state, served.nodeId, answer);
+    if (lacksHealthyTask(service, state)) {
+      works = false;
+      answer.put("problems", List.of("no task of the service is healthy"));
+    }
     if (!isActive(served)) {
       answer.put("problems", List.of("this node is drained"));
     } else if (!works) {
@@ -140,6 +144,12 @@ public final class HealthRoutes {
     answer.put("localTasks", local);
     answer.put("readyTasks", ready.size());
     return local > 0;
+  }
+
+  /** Whether the service's tasks get traffic only because their health check merely reports. */
+  private static boolean lacksHealthyTask(ServiceRecord service, ClusterState state) {
+    List<TaskRecord> serving = ready(service, state).toList();
+    return !serving.isEmpty() && serving.stream().noneMatch(TaskRecord::servesWell);
   }
 
   /** A task counts while its node restarts meshd and is disconnected: the task goes on. */

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.service;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
@@ -53,7 +54,8 @@ public record BlockedUpdate(String reason, String fix) {
       if (task.nodeId().isEmpty() && isOlder(task.createdAt(), NO_NODE, now)) {
         return new BlockedUpdate(describe.apply(task), placementFix(service));
       }
-      if (task.status().state().compareTo(TaskState.RUNNING) < 0
+      if ((task.status().state().compareTo(TaskState.RUNNING) < 0
+              || task.status().reports(TaskHealth.STARTING))
           && isOlder(task.createdAt(), Gap.SLOW_START, now)) {
         return new BlockedUpdate(describe.apply(task), "check the task's log and its health check");
       }

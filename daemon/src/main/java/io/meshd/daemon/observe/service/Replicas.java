@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 
 import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
@@ -205,6 +206,9 @@ final class Replicas {
           changed,
           describe(task) + (forGood ? "; its restart policy allows no other" : ""));
     }
+    if (task.running() && task.status().reports(TaskHealth.UNHEALTHY)) {
+      return new Gap(Gap.Kind.FAILED, changed, describe(task));
+    }
     if (stops(task)) {
       // The leader sets the error of a task that its node does not stop.
       return task.status().err() == null
@@ -279,7 +283,10 @@ final class Replicas {
             task.name(),
             task.status().state() == TaskState.FAILED
                 ? "has failed"
-                : "is " + task.status().state().word(),
+                : "is "
+                    + (task.status().state() == TaskState.RUNNING && !task.status().runsWell()
+                        ? task.status().health()
+                        : task.status().state().word()),
             node == null ? "" : " on " + node.hostname(),
             error == null
                 ? ""
@@ -295,7 +302,7 @@ final class Replicas {
 
   private boolean isReady(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    return task.serving() && node != null && node.up();
+    return task.servesWell() && node != null && node.up();
   }
 
   private boolean stops(TaskRecord task) {

@@ -10,6 +10,7 @@ import io.meshd.daemon.rest.request.Filters;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.engine.TaskContainers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,9 +27,8 @@ final class EngineContainerList {
   private static final String NETWORK = "network";
 
   /** The label with the ID of a container's task. */
-  private static final String TASK_ID = "com.docker.swarm.task.id";
-
   private final Engine engine;
+
   private final EngineNetworkMirror mirror;
 
   EngineContainerList(Engine engine, EngineNetworkMirror mirror) {
@@ -59,7 +59,7 @@ final class EngineContainerList {
     try (EngineAnswer answer =
         engine.call("GET", exchange.apiVersion(), Paths.CONTAINERS + "/json" + query, null)) {
       for (JsonNode container : answer.json()) {
-        if (tasks == null || tasks == isTask(container)) {
+        if (tasks == null || tasks == TaskContainers.isTask(container)) {
           showOriginals(container, networks);
           found.add(container);
         }
@@ -90,18 +90,5 @@ final class EngineContainerList {
         object.put("NetworkID", network.id());
       }
     }
-  }
-
-  /**
-   * Whether a task's container. An image committed from one passes its labels on, but the name of
-   * its containers does not end with the task's ID.
-   */
-  private static boolean isTask(JsonNode container) {
-    String task = container.path("Labels").path(TASK_ID).asText();
-    return !task.isEmpty()
-        && container
-            .path("Names")
-            .valueStream()
-            .anyMatch(name -> name.asText().endsWith("." + task));
   }
 }

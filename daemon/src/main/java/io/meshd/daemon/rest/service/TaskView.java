@@ -65,7 +65,8 @@ public final class TaskView {
         status.message(),
         status.err(),
         container(task),
-        new Tasks.PortStatus(task.running() ? status.hostPorts() : null));
+        new Tasks.PortStatus(task.running() ? status.hostPorts() : null),
+        status.state() == TaskState.RUNNING ? status.health() : null);
   }
 
   /**

@@ -441,6 +441,9 @@ public sealed interface Command {
   record ReportTasks(String at, List<Report> reports) implements Command {
     @Override
     public int format() {
+      if (reports.stream().anyMatch(report -> report.status().health() != null)) {
+        return CommandFormat.COMPOSE_LIFE_CYCLE;
+      }
       if (reports.stream().anyMatch(report -> report.status().listeners() != null)) {
         return CommandFormat.LISTENERS;
       }
@@ -454,6 +457,10 @@ public sealed interface Command {
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (status.health() != null
+          && CommandFormat.agreed(state) < CommandFormat.COMPOSE_LIFE_CYCLE) {
+        return new Report(taskId, status.withHealth(null)).knownTo(state);
+      }
       if (status.listeners() != null && CommandFormat.agreed(state) < CommandFormat.LISTENERS) {
         return new Report(taskId, status.withListeners(null)).knownTo(state);
       }

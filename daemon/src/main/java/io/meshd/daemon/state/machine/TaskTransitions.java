@@ -255,7 +255,8 @@ final class TaskTransitions {
         || !Objects.equals(status.containerId(), old.containerId())
         || !Objects.equals(status.imageId(), old.imageId())
         || !Objects.equals(status.openPorts(), old.openPorts())
-        || !Objects.equals(status.listeners(), old.listeners());
+        || !Objects.equals(status.listeners(), old.listeners())
+        || !Objects.equals(status.health(), old.health());
   }
 
   static String remove(Draft draft, Command.RemoveTasks command) {

@@ -2,7 +2,6 @@ package io.meshd.daemon.state.view;
 
 import io.meshd.api.Containers;
 import io.meshd.api.SpecOutline;
-import io.meshd.api.TaskState;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -27,9 +26,7 @@ public final class StartOrder {
   private final RecordGroups<TaskRecord> healthy =
       new RecordGroups<>(
           task ->
-              task.running() && task.status().state() == TaskState.RUNNING
-                  ? List.of(task.serviceId())
-                  : List.of());
+              task.running() && task.status().runsWell() ? List.of(task.serviceId()) : List.of());
 
   /** Whether the task is held back until an awaited service is ready. */
   public static boolean waits(TaskRecord task) {

@@ -2,6 +2,8 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
+import io.meshd.api.TaskHealth;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineEvents;
@@ -35,6 +37,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   private final TaskStatus.Listener listener;
   private final EngineEvents events;
   private final OrphanContainers orphans;
+  private final KeptVolumes kept;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
   private final ContainerTask.Limits limits;
@@ -91,9 +94,10 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;
+    this.kept = new KeptVolumes(folder);
     this.orphans =
         new OrphanContainers(
-            containers, this::knows, id -> findEnded(id) != null, this::networksInUse);
+            containers, kept, this::knows, id -> findEnded(id) != null, this::networksInUse);
     this.events =
         new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {
@@ -206,6 +210,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   @Override
   public void forget(String taskId) throws IOException {
     if (findEnded(taskId) != null) {
+      kept.save();
       payloads.remove(taskId);
       ContainerFile.of(folder, taskId).delete();
       payloads.specs().remove(taskId);
@@ -243,7 +248,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     }
     read(runs, Boolean.TRUE.equals(container.spec().containerSpec().tty()), selection, sink);
     ContainerTask task = find(taskId);
-    if (task != null && task.stored().isUnhealthy() && !runs.isEmpty()) {
+    if (task != null
+        && (task.stored().isUnhealthy() || TaskHealth.UNHEALTHY.matches(task.stored().health()))
+        && !runs.isEmpty()) {
       EngineContainers.ContainerState last = containers.inspect(runs.getLast());
       if (last != null && last.failedCheck() != null) {
         last.failedCheck().writeTo(sink, selection);
@@ -276,7 +283,13 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
 
   /** Removes the containers of all tasks, for a node that leaves its cluster. */
   public void removeContainers() throws IOException {
+    kept.save();
     orphans.removeAll();
+  }
+
+  /** Takes this node's labels from each state, before a task is forgotten by it. Does not block. */
+  public void onNodeLabels(@Nullable Map<String, String> labels) {
+    kept.add(ComposeLabels.convertedVolumes(labels));
   }
 
   /** Stops watching the containers, which run on. */

@@ -1,5 +1,8 @@
 package io.meshd.daemon.tasks.container;
 
+import io.meshd.api.ApiEnum;
+import io.meshd.api.TaskHealth;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
@@ -38,7 +41,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A health check of the image or the service decides when the task is ready, and ends the task
  * when it fails. Without one, the task is ready when it listens on its published ports ({@link
- * Readiness}).
+ * Readiness}). A {@linkplain ComposeLabels#PLAIN plain} task instead runs from the start of its
+ * process, and only reports these as its {@link TaskHealth}.
  */
 final class ContainerTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
@@ -320,7 +324,7 @@ final class ContainerTask extends ManagedTask {
     String id = Objects.requireNonNull(stored().containerId());
     ContainerState container;
     try {
-      container = engine.inspect(id);
+      container = id.equals(task().name()) ? engine.inspect(task()) : engine.inspect(id);
       if (container != null && id.equals(task().name())) {
         adopt(container);
         return;
@@ -355,13 +359,37 @@ final class ContainerTask extends ManagedTask {
     healthCheck = !container.health().isEmpty();
     if (stored().phase() == Phase.STARTING) {
       onProcess(container);
-      if (stored().phase() == Phase.RUNNING || isStopping()) {
+      if (stored().health() == null && (stored().phase() == Phase.RUNNING || isStopping())) {
         awaitNews();
       }
     } else {
       watch(container);
-      awaitNews();
+      if (stored().health() == null || reportHealth(container)) {
+        awaitNews();
+      }
     }
+  }
+
+  /** Returns false if something else has happened while it waited for the task to listen. */
+  private boolean reportHealth(ContainerState container) throws InterruptedException {
+    if (!healthCheck
+        && TaskHealth.STARTING.matches(stored().health())
+        && !isStopping()
+        && !listens(container.pid())) {
+      return false;
+    }
+    TaskHealth health =
+        Objects.requireNonNullElse(
+            ApiEnum.find(TaskHealth.values(), container.health()), TaskHealth.NONE);
+    FailedCheck check = container.failedCheck();
+    String error =
+        health == TaskHealth.UNHEALTHY
+            ? "unhealthy, but not stopped" + (check == null ? "" : ": " + check.summary())
+            : null;
+    if (!health.matches(stored().health()) && !isStopping()) {
+      update(now -> now.running(container.pid(), health, error));
+    }
+    return true;
   }
 
   private void awaitNews() throws InterruptedException {
@@ -380,6 +408,7 @@ final class ContainerTask extends ManagedTask {
 
   private void start(String id) throws IOException {
     try {
+      engine.names.claim(task(), id);
       engine.start(id);
       watched = true;
     } catch (RefusedException e) {
@@ -398,8 +427,19 @@ final class ContainerTask extends ManagedTask {
                 .withImage(container.imageId())
                 .withProcess(container.pid());
         boolean ready = container.health().isEmpty() && task().awaitedPorts().isEmpty();
-        change(ready && !isStopping() ? started.running(container.pid()) : started);
+        if (isStopping()) {
+          change(started);
+        } else if (isPlain()) {
+          change(
+              started.running(
+                  container.pid(), ready ? TaskHealth.NONE : TaskHealth.STARTING, null));
+        } else {
+          change(ready ? started.running(container.pid()) : started);
+        }
       }
+    }
+    if (stored().health() != null) {
+      return;
     }
     if (!container.health().isEmpty()) {
       if (container.health().equals("healthy")) {
@@ -411,6 +451,11 @@ final class ContainerTask extends ManagedTask {
     } else if (listens(container.pid())) {
       running(container.pid());
     }
+  }
+
+  private boolean isPlain() {
+    DesiredContainer container = task().container();
+    return container != null && ComposeLabels.isPlain(container.spec());
   }
 
   /**
@@ -448,7 +493,7 @@ final class ContainerTask extends ManagedTask {
       return;
     }
     boolean unhealthy = container.health().equals("unhealthy") || stored().isUnhealthy();
-    if (unhealthy && !endsUnhealthy && !isStopping()) {
+    if (unhealthy && stored().health() == null && !endsUnhealthy && !isStopping()) {
       endsUnhealthy = true;
       update(StoredTask::unhealthy);
       stopAfter(UNHEALTHY_DELAY);
@@ -481,6 +526,7 @@ final class ContainerTask extends ManagedTask {
 
   private void ended(ContainerState container) throws IOException, InterruptedException {
     int code = container.exitCode();
+    engine.names.release(task(), container);
     if (stored().isUnhealthy()) {
       FailedCheck check = container.failedCheck();
       String result = check == null ? "" : ": " + check.summary();

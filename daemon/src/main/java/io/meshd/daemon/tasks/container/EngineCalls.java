@@ -28,6 +28,18 @@ final class EngineCalls {
     return call("GET", pathAndQuery, null, LIMIT);
   }
 
+  /** Null if the Engine has no such object. */
+  @Nullable JsonNode find(String pathAndQuery) throws IOException {
+    try {
+      return get(pathAndQuery);
+    } catch (RefusedException e) {
+      if (e.notFound()) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
   JsonNode post(String pathAndQuery, @Nullable Object body) throws IOException {
     return call("POST", pathAndQuery, body, LIMIT);
   }

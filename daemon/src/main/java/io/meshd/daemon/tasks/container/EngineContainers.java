@@ -5,6 +5,7 @@ import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
 import io.meshd.daemon.tasks.engine.BridgeDevices;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HostPort;
@@ -51,6 +52,7 @@ final class EngineContainers {
   private final ExistingContainers existing;
   private final EngineNetworks networks;
   final EngineImages images;
+  final ChosenNames names;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -78,6 +80,7 @@ final class EngineContainers {
     this.existing = new ExistingContainers(calls);
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls);
+    this.names = new ChosenNames(calls);
   }
 
   /**
@@ -127,27 +130,32 @@ final class EngineContainers {
     }
     DesiredContainer container = asked.with(files);
     images.ensureAll(task.serviceId(), container, registryAuth.apply(task.id()), pulling);
+    if (ComposeImages.concern(container)) {
+      container =
+          ComposeImages.complete(
+              task, container, calls.get("/images/" + container.image() + "/json"));
+    }
     if (container.networks().stream().anyMatch(network -> !network.internal())) {
       bridges.prepareEgress().run();
     }
-    List<String> names = new ArrayList<>();
+    List<String> joined = new ArrayList<>();
     for (DesiredContainer.Network network : container.networks()) {
-      names.add(networks.ensure(network));
+      joined.add(networks.ensure(network));
     }
     for (Map.Entry<String, Networks.CreateRequest> network : container.nodeLocal().entrySet()) {
       networks.ensure(network.getKey(), network.getValue());
-      names.add(network.getValue().name());
+      joined.add(network.getValue().name());
     }
     if (!container.nodeLocal().isEmpty()) {
       bridges.cover().accept(BridgeDevices.in(calls.get(BridgeDevices.LIST)));
     }
     swarm.checkVolumes(container, calls);
     CreateRequest request = new CreateRequest(task, container);
-    String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));
-    for (int i = 1; i < names.size(); i++) {
+    String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
+    for (int i = 1; i < joined.size(); i++) {
       var _ =
           calls.post(
-              "/networks/" + Engine.encoded(names.get(i)) + "/connect",
+              "/networks/" + Engine.encoded(joined.get(i)) + "/connect",
               Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
     }
     return id;
@@ -197,12 +205,16 @@ final class EngineContainers {
     for (JsonNode earlier : existing.listed(CreateRequest.LABEL + "=" + task.id())) {
       String id = earlier.path("Id").asText();
       if (!hasRun(earlier) || ++runs > KEPT_RUNS) {
-        existing.remove(id);
+        existing.remove(id, true);
       } else if (earlier.path("Names").path(0).asText().equals("/" + task.name())) {
-        String name = id.substring(0, Math.min(SHORT_ID, id.length())) + "." + task.name();
+        String name = nameOfEarlierRun(id, task.name());
         var _ = calls.post("/containers/" + id + "/rename?name=" + Engine.encoded(name), null);
       }
     }
+  }
+
+  static String nameOfEarlierRun(String id, String taskName) {
+    return id.substring(0, Math.min(SHORT_ID, id.length())) + "." + taskName;
   }
 
   private static boolean hasRun(JsonNode container) {
@@ -236,16 +248,25 @@ final class EngineContainers {
     }
   }
 
+  /** Reads the state of a task's container whose ID is not known; null if there is none. */
+  @Nullable ContainerState inspect(DesiredTask task) throws IOException {
+    ContainerState named = inspect(task.name());
+    if (named != null) {
+      return named;
+    }
+    for (JsonNode container : existing.listed(CreateRequest.LABEL + "=" + task.id())) {
+      if (TaskContainers.holdsName(container)) {
+        return inspect(container.path("Id").asText());
+      }
+    }
+    return null;
+  }
+
   /** Reads a container's state; null if there is no such container. */
   @Nullable ContainerState inspect(String id) throws IOException {
-    JsonNode found;
-    try {
-      found = calls.get("/containers/" + id + "/json");
-    } catch (RefusedException e) {
-      if (e.notFound()) {
-        return null;
-      }
-      throw e;
+    JsonNode found = calls.find("/containers/" + id + "/json");
+    if (found == null) {
+      return null;
     }
     JsonNode state = found.path("State");
     String health = state.path("Health").path("Status").asText("");

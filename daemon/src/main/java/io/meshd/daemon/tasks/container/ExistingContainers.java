@@ -2,10 +2,10 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.TaskContainers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -47,24 +47,15 @@ final class ExistingContainers {
     }
   }
 
-  /** Removes a container, even a running one, with its anonymous volumes. */
-  void remove(String id) throws IOException {
+  /** Removes a container, even a running one. {@code volumes}: with its anonymous volumes. */
+  void remove(String id, boolean volumes) throws IOException {
     try {
-      calls.delete("/containers/" + id + "?force=true&v=true");
+      calls.delete("/containers/" + id + "?force=true&v=" + volumes);
     } catch (RefusedException e) {
       if (!e.notFound()) {
         throw e;
       }
     }
-  }
-
-  /** All containers of this runtime, including ended ones: container ID to task ID. */
-  Map<String, String> all() throws IOException {
-    Map<String, String> all = new LinkedHashMap<>();
-    for (JsonNode container : listed(CreateRequest.LABEL)) {
-      all.put(container.path("Id").asText(), taskOf(container));
-    }
-    return all;
   }
 
   /** The Engine's records of the tasks' containers with a label, the newest first. */
@@ -73,7 +64,8 @@ final class ExistingContainers {
     String query =
         "/containers/json?all=true&filters=" + Engine.query(Map.of("label", List.of(label)));
     for (JsonNode container : calls.get(query)) {
-      if (isNamedAfter(container, taskOf(container))) {
+      // The Engine frees the name of a container first when it removes it.
+      if (container.path("Names").isEmpty() || TaskContainers.isOf(container, taskOf(container))) {
         found.add(container);
       }
     }
@@ -82,19 +74,5 @@ final class ExistingContainers {
 
   static String taskOf(JsonNode container) {
     return container.path("Labels").path(CreateRequest.LABEL).asText();
-  }
-
-  /**
-   * Whether the container has a task's name. An image that a user made of a task's container
-   * ({@code docker commit}) has its labels, and so has each container that the user runs from that
-   * image.
-   */
-  private static boolean isNamedAfter(JsonNode container, String task) {
-    for (JsonNode name : container.path("Names")) {
-      if (name.asText().endsWith("." + task)) {
-        return true;
-      }
-    }
-    return container.path("Names").isEmpty(); // half removed: the Engine frees the name first
   }
 }

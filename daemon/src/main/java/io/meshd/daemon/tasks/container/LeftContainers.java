@@ -1,11 +1,11 @@
 package io.meshd.daemon.tasks.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,15 +29,17 @@ public final class LeftContainers {
   /** Stops and removes them, one after the other, for as long as the node is in no cluster. */
   public void remove(BooleanSupplier inNoCluster) throws IOException {
     // Listed before the check, so that none belongs to a cluster that the node joins meanwhile.
-    for (Map.Entry<String, String> container : containers.all().entrySet()) {
+    for (JsonNode container : containers.listed(CreateRequest.LABEL)) {
       if (!inNoCluster.getAsBoolean()) {
         return;
       }
-      ContainerFile file = ContainerFile.of(directory, container.getValue());
-      stopIfRunning(container.getKey(), gracePeriod(file));
-      containers.remove(container.getKey());
+      String id = container.path("Id").asText();
+      String task = ExistingContainers.taskOf(container);
+      ContainerFile file = ContainerFile.of(directory, task);
+      stopIfRunning(id, gracePeriod(file));
+      containers.remove(id, !new KeptVolumes(directory).areIn(container));
       file.delete();
-      LOG.info("removed the container of task {} of a former swarm", container.getValue());
+      LOG.info("removed the container of task {} of a former swarm", task);
     }
   }
 

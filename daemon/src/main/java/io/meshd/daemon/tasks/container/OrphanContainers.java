@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 /**
  * Removes containers and networks that no task needs: containers of tasks that this node has
  * forgotten, or could not note before meshd ended. Stops those of ended tasks that run again, as
- * after {@code docker restart}. Waits while the Engine is away.
+ * after {@code docker restart}, and frees the names that they still hold. Waits while the Engine is
+ * away.
  */
 final class OrphanContainers implements AutoCloseable {
   private static final Duration IDLE = Duration.ofSeconds(60);
@@ -25,6 +26,7 @@ final class OrphanContainers implements AutoCloseable {
   private static final Duration RETRY_LIMIT = Duration.ofSeconds(30);
 
   private final EngineContainers containers;
+  private final KeptVolumes kept;
   private final Predicate<String> known;
   private final Predicate<String> ended;
   private final Supplier<List<String>> networks;
@@ -42,10 +44,12 @@ final class OrphanContainers implements AutoCloseable {
    */
   OrphanContainers(
       EngineContainers containers,
+      KeptVolumes kept,
       Predicate<String> known,
       Predicate<String> ended,
       Supplier<List<String>> networks) {
     this.containers = containers;
+    this.kept = kept;
     this.known = known;
     this.ended = ended;
     this.networks = networks;
@@ -81,9 +85,11 @@ final class OrphanContainers implements AutoCloseable {
       String id = container.path("Id").asText();
       String task = ExistingContainers.taskOf(container);
       if (!keep.test(task)) {
-        errors.attempt(() -> containers.existing().remove(id));
+        errors.attempt(() -> containers.existing().remove(id, !kept.areIn(container)));
       } else if (container.path("State").asText().equals("running") && ended.test(task)) {
         errors.attempt(() -> containers.existing().kill(id));
+      } else if (container.path("State").asText().matches("exited|created") && ended.test(task)) {
+        errors.attempt(() -> containers.names.release(container));
       }
     }
   }

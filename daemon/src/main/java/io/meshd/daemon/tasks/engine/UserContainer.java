@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * then on the Engine looks only for that ID (moby, daemon/container_operations.go).
  */
 public record UserContainer(Engine engine, JsonNode inspected) {
-  private static final String TASK_ID = "com.docker.swarm.task.id";
 
   /** The IDs of the Engine's local networks have 64 characters. */
   private static final int SWARM_ID_LENGTH = 25;
@@ -37,9 +36,7 @@ public record UserContainer(Engine engine, JsonNode inspected) {
                     + "/"
                     + Engine.encoded(reference.replaceFirst("^/", ""))
                     + "/json");
-    return found == null || isTask(found.at("/Config/Labels"), found.path("Name"))
-        ? null
-        : new UserContainer(engine, found);
+    return found == null || TaskContainers.isTask(found) ? null : new UserContainer(engine, found);
   }
 
   /** The running and stopped containers that list any of these network names. */
@@ -48,7 +45,7 @@ public record UserContainer(Engine engine, JsonNode inspected) {
     List<UserContainer> all = new ArrayList<>();
     for (JsonNode listed : engine.document(Paths.CONTAINERS + "/json?all=true")) {
       if (networks.stream().anyMatch(listed.at("/NetworkSettings/Networks")::has)
-          && !isTask(listed.path("Labels"), listed.at("/Names/0"))) {
+          && !TaskContainers.isTask(listed)) {
         UserContainer container = find(engine, listed.path("Id").asText());
         if (container != null) {
           all.add(container);
@@ -56,11 +53,6 @@ public record UserContainer(Engine engine, JsonNode inspected) {
       }
     }
     return all;
-  }
-
-  /** The label alone may come from an image that was committed from a task. */
-  private static boolean isTask(JsonNode labels, JsonNode name) {
-    return labels.has(TASK_ID) && name.asText().endsWith("." + labels.path(TASK_ID).asText());
   }
 
   public String id() {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
@@ -56,8 +57,8 @@ final class LostEndpoints {
           JsonNode container = engine.find("/containers/" + shown.getKey() + "/json");
           String sandbox =
               container == null ? "" : container.at("/NetworkSettings/SandboxKey").asText();
-          if (!sandbox.isEmpty()) {
-            reconnect(network, shown.getValue(), sandbox);
+          if (container != null && !sandbox.isEmpty()) {
+            reconnect(network, shown.getValue(), container, sandbox);
           }
         }
       }
@@ -66,7 +67,7 @@ final class LostEndpoints {
     done = true;
   }
 
-  private void reconnect(String networkId, JsonNode shown, String sandbox) {
+  private void reconnect(String networkId, JsonNode shown, JsonNode container, String sandbox) {
     String id = shown.path("EndpointID").asText();
     String address = IpamDriver.withoutPrefix(shown.path("IPv4Address").asText());
     try {
@@ -76,8 +77,7 @@ final class LostEndpoints {
               : overlays.represented(networkId);
       TaskRecord task = addresses.taskAt(network, address);
       // Only a task's own container may use its address.
-      String taskId =
-          task != null && shown.path("Name").asText().endsWith("." + task.id()) ? task.id() : null;
+      String taskId = task != null && TaskContainers.isOf(container, task.id()) ? task.id() : null;
       String endpointId = task == null ? addresses.knownAt(network, address) : null;
       if (taskId == null && endpointId == null) {
         throw new IOException("it does not own the address " + address);

@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -385,7 +386,8 @@ final class TaskPass {
           && status != null
           && record.nodeId().equals(nodeId)
           && !record.status().state().terminal()
-          && record.status().state() != TaskReports.stateOf(status.phase())
+          && (record.status().state() != TaskReports.stateOf(status.phase())
+              || !Objects.equals(record.status().health(), status.health()))
           && status.at().isBefore(before)) {
         reports.repeat(id, status);
       }

@@ -149,6 +149,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
             status.containerId(),
             status.imageId(),
             status.openPorts())
+        .withHealth(status.health())
         .abbreviated();
   }
 

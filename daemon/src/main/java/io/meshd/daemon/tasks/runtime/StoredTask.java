@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param openPorts see {@link TaskStatus}
  * @param process the one with the pid, or null if an earlier daemon wrote the file
  * @param signalledAt when it got its stop signal, or null
+ * @param health see {@link TaskStatus}
  */
 public record StoredTask(
     DesiredTask task,
@@ -47,7 +49,8 @@ public record StoredTask(
     @Nullable String imageId,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ProcessIdentity process,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health) {
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
   private static final String ENDED_UNSEEN =
@@ -103,6 +106,7 @@ public record StoredTask(
         null,
         null,
         null,
+        null,
         null);
   }
 
@@ -135,7 +139,8 @@ public record StoredTask(
         hostPorts,
         containerId,
         imageId,
-        openPorts);
+        openPorts,
+        health);
   }
 
   public StoredTask to(TaskStatus.Phase next, String newMessage, @Nullable String error) {
@@ -152,6 +157,15 @@ public record StoredTask(
   /** The task runs, and clients may ask all its published ports. */
   public StoredTask running(int processId) {
     return withPhase(TaskStatus.Phase.RUNNING, STARTED, null, processId, null, start()).build();
+  }
+
+  /** The task runs and gets clients whatever its health. {@code error}: why it is unhealthy. */
+  public StoredTask running(int processId, TaskHealth now, @Nullable String error) {
+    Copy copy = withPhase(TaskStatus.Phase.RUNNING, STARTED, error, processId, null, start());
+    copy.health = now.word();
+    // Restart delays and outages are measured from a task's start, not from its last check.
+    copy.changedAt = phase == TaskStatus.Phase.RUNNING ? changedAt : copy.changedAt;
+    return copy.build();
   }
 
   private String start() {
@@ -294,6 +308,7 @@ public record StoredTask(
     copy.exitCode = code;
     copy.startedAt = started;
     copy.openPorts = null;
+    copy.health = next.terminal() ? null : health;
     return copy;
   }
 
@@ -317,6 +332,7 @@ public record StoredTask(
     @Nullable List<String> openPorts = StoredTask.this.openPorts;
     @Nullable ProcessIdentity process = StoredTask.this.process;
     @Nullable String signalledAt = StoredTask.this.signalledAt;
+    @Nullable String health = StoredTask.this.health;
 
     StoredTask build() {
       return new StoredTask(
@@ -339,7 +355,8 @@ public record StoredTask(
           imageId,
           openPorts,
           process,
-          signalledAt);
+          signalledAt,
+          health);
     }
   }
 }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param imageId of the container's image on this node, sha256:...
  * @param openPorts published ports on which a starting task listens already, such as 80/tcp; null
  *     before its process runs, and once it counts as running
+ * @param health a {@link io.meshd.api.TaskHealth}; null for a task that runs only while it is
+ *     healthy
  */
 public record TaskStatus(
     Phase phase,
@@ -27,7 +29,8 @@ public record TaskStatus(
     List<HostPort> hostPorts,
     @Nullable String containerId,
     @Nullable String imageId,
-    @Nullable List<String> openPorts) {
+    @Nullable List<String> openPorts,
+    @Nullable String health) {
 
   /** A status without ports and container. */
   public TaskStatus(
@@ -37,7 +40,7 @@ public record TaskStatus(
       @Nullable String err,
       @Nullable Integer pid,
       @Nullable Integer exitCode) {
-    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null);
+    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null, null);
   }
 
   /** The task states that a node sets, with the same names and order as in the API's enum. */

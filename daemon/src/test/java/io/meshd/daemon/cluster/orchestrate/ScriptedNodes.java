@@ -2,7 +2,9 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -33,7 +35,11 @@ final class ScriptedNodes {
   /** When each step began, by task ID and the state that the step leads to. */
   private final Map<String, Instant> began = new HashMap<>();
 
-  private record Transition(TaskState state, Duration delay) {}
+  private record Transition(TaskState state, Duration delay, @Nullable TaskHealth health) {
+    Transition(TaskState state, Duration delay) {
+      this(state, delay, null);
+    }
+  }
 
   /** {@code latency}: gives the time that is added to each step of a task. */
   ScriptedNodes(TestCluster cluster, Supplier<Duration> latency) {
@@ -46,12 +52,11 @@ final class ScriptedNodes {
     Transition next = next(task, script);
     Instant due =
         began
-            .computeIfAbsent(task.id() + next.state(), _ -> now.plus(latency.get()))
+            .computeIfAbsent(task.id() + next.state() + next.health(), _ -> now.plus(latency.get()))
             .plus(next.delay());
     if (!due.isAfter(now)) {
       String at = Times.format(now);
-      Command.Report report =
-          new Command.Report(task.id(), status(task, next.state(), script.exitCode(), at));
+      Command.Report report = new Command.Report(task.id(), status(task, next, script, at));
       cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
     }
     return due;
@@ -91,6 +96,9 @@ final class ScriptedNodes {
     if (task.desiredState().terminal()) {
       return new Transition(TaskState.SHUTDOWN, script.stop());
     }
+    if (ComposeLabels.isPlain(task.spec()) && !script.rejected() && !task.status().runsWell()) {
+      return nextHealth(task.status(), script);
+    }
     if (state == TaskState.RUNNING) {
       return new Transition(
           script.exitCode() == 0 ? TaskState.COMPLETE : TaskState.FAILED, script.run());
@@ -103,12 +111,43 @@ final class ScriptedNodes {
         : new Transition(TaskState.STARTING, Duration.ZERO);
   }
 
-  private TaskRecord.Status status(TaskRecord task, TaskState state, int exitCode, String at) {
+  /** A plain task runs from its start, and its check may give up on it for a while. */
+  private static Transition nextHealth(TaskRecord.Status status, TaskScript script) {
+    Duration unhealthy = Comparators.min(script.unhealthy(), script.start());
+    if (status.state() != TaskState.RUNNING) {
+      return new Transition(
+          TaskState.RUNNING,
+          Duration.ZERO,
+          script.start().isZero() ? TaskHealth.HEALTHY : TaskHealth.STARTING);
+    }
+    if (status.reports(TaskHealth.UNHEALTHY)) {
+      return new Transition(TaskState.RUNNING, script.start().minus(unhealthy), TaskHealth.HEALTHY);
+    }
+    return new Transition(
+        TaskState.RUNNING,
+        unhealthy,
+        unhealthy.equals(script.start()) ? TaskHealth.HEALTHY : TaskHealth.UNHEALTHY);
+  }
+
+  private TaskRecord.Status status(TaskRecord task, Transition next, TaskScript script, String at) {
+    TaskState state = next.state();
+    int exitCode = script.exitCode();
     String message = state.name().toLowerCase(Locale.ROOT);
     return switch (state) {
       case RUNNING ->
           new TaskRecord.Status(
-              state, at, message, null, 17, null, hostPorts(task), null, null, null, 0);
+              state,
+              at,
+              message,
+              next.health() == TaskHealth.UNHEALTHY ? "unhealthy, but not stopped" : null,
+              17,
+              null,
+              hostPorts(task),
+              null,
+              null,
+              null,
+              0,
+              next.health() == null ? null : next.health().word());
       case FAILED ->
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);

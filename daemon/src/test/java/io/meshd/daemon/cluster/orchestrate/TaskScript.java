@@ -15,9 +15,15 @@ import java.util.Map;
  * @param start how long it takes to become healthy
  * @param run how long it then runs before it exits by itself
  * @param stop how long it takes to stop when it is told to
+ * @param unhealthy after how long a plain Compose task that is still starting counts as unhealthy
  */
 public record TaskScript(
-    boolean rejected, Duration start, Duration run, int exitCode, Duration stop) {
+    boolean rejected,
+    Duration start,
+    Duration run,
+    int exitCode,
+    Duration stop,
+    Duration unhealthy) {
   private static final Duration NEVER = Duration.ofDays(100_000);
   private static final TaskScript DEFAULT = parse("");
 
@@ -32,8 +38,8 @@ public record TaskScript(
    * immediately, and never exits by itself.
    *
    * <ul>
-   *   <li>{@code start=}, {@code run=}, {@code stop=}: a duration, or {@code never} for a step that
-   *       never finishes
+   *   <li>{@code start=}, {@code run=}, {@code stop=}, {@code unhealthy=}: a duration, or {@code
+   *       never} for a step that never finishes
    *   <li>{@code exit=}: the exit code; without {@code run=}, the task exits as soon as it runs
    *   <li>{@code rejected}
    *   <li>{@code v1}, {@code v2} and so on only make specs differ
@@ -42,7 +48,9 @@ public record TaskScript(
   public static TaskScript parse(String text) {
     Map<String, String> words = new HashMap<>();
     for (String word : text.split(" ", -1)) {
-      assertTrue(word.matches("(start|run|stop|exit)=.+|rejected|v\\d+|"), "unknown word " + word);
+      assertTrue(
+          word.matches("(start|run|stop|exit|unhealthy)=.+|rejected|v\\d+|"),
+          "unknown word " + word);
       String[] parts = word.split("=", 2);
       words.put(parts[0], parts[parts.length - 1]);
     }
@@ -51,7 +59,8 @@ public record TaskScript(
         duration(words.getOrDefault("start", "0s")),
         duration(words.getOrDefault("run", words.containsKey("exit") ? "0s" : "never")),
         Integer.parseInt(words.getOrDefault("exit", "0")),
-        duration(words.getOrDefault("stop", "0s")));
+        duration(words.getOrDefault("stop", "0s")),
+        duration(words.getOrDefault("unhealthy", "never")));
   }
 
   private static Duration duration(String text) {

@@ -2,8 +2,10 @@ package io.meshd.daemon.rest.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.state.TestCluster;
@@ -33,6 +35,19 @@ final class LabelGatesTest extends ApiOnSocket {
 
     older.describe("n1", Map.of("meshd.log-format", "14"));
     assertEquals(200, call("POST", update("/services/web"), WAITING).status());
+  }
+
+  @Test
+  void refusesComposesLifeCycle() throws IOException {
+    older.describe("n1", Map.of("meshd.log-format", "15"));
+    ObjectNode spec = (ObjectNode) Json.MAPPER.readTree(SERVICE);
+    spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.PLAIN, "true");
+    assertRefused(
+        400,
+        "meshd on host1 is too old for meshd.compose.plain: upgrade all managers first",
+        "POST",
+        "/services/create",
+        spec.toString());
   }
 
   /** Versions that accepted any label wrote such entries, which must replay. */

@@ -1,15 +1,19 @@
 package io.meshd.daemon.tasks.container;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import java.io.IOException;
@@ -45,10 +49,53 @@ class EngineContainersTest {
             container("task", List.of("/web.1.t1")),
             container("mine", List.of("/mine")),
             container("linked", List.of("/mine/db", "/web.2.t1")),
-            container("dead", List.of())));
+            container("dead", List.of()),
+            named("chosen", "/db", "sha256:1"),
+            named("committed", "/db", "sha256:2"),
+            named("duplicate", "/copy", "sha256:1")));
     engine.openUnix(folder.resolve("engine"));
     assertEquals(
-        Map.of("task", "t1", "linked", "t1", "dead", "t1"), containers(folder).existing().all());
+        List.of("task", "linked", "dead", "chosen"),
+        containers(folder).existing().listed(CreateRequest.LABEL).stream()
+            .map(one -> one.path("Id").asText())
+            .toList());
+  }
+
+  /** Has the labels of a task with the {@code container_name} db and the image sha256:1. */
+  private static Map<String, Object> named(String id, String name, String image) {
+    return Map.of(
+        "Id",
+        id,
+        "Names",
+        List.of(name),
+        "ImageID",
+        image,
+        "Labels",
+        Map.of(
+            CreateRequest.LABEL,
+            "t1",
+            "com.docker.swarm.task.id",
+            "t1",
+            ComposeLabels.CONTAINER_NAME,
+            "db",
+            TaskContainers.IMAGE_LABEL,
+            "sha256:1"));
+  }
+
+  @Test
+  void keptVolumesOutlastTheDaemon(@TempDir Path folder) throws IOException {
+    String volume = "a".repeat(64);
+    KeptVolumes kept = new KeptVolumes(folder);
+    kept.add(
+        ComposeLabels.convertedVolumes(
+            Map.of(ComposeLabels.CONVERTED + "s_db", "name,/data=" + volume)));
+    kept.save();
+    KeptVolumes later = new KeptVolumes(folder);
+    assertTrue(
+        later.areIn(Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", volume))))));
+    assertFalse(
+        later.areIn(
+            Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", "b".repeat(64)))))));
   }
 
   /** The state on disk may be older than a task that a killed daemon had accepted. */
@@ -103,7 +150,8 @@ class EngineContainersTest {
     openEngine(folder, listed, createUnlessTaken(listed));
 
     try (OrphanContainers orphans =
-        new OrphanContainers(containers(folder), _ -> true, _ -> false, List::of)) {
+        new OrphanContainers(
+            containers(folder), new KeptVolumes(folder), _ -> true, _ -> false, List::of)) {
       orphans.removeAll();
     }
 

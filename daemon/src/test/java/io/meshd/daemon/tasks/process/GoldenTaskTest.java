@@ -94,6 +94,7 @@ class GoldenTaskTest {
           "sha256:1",
           null,
           null,
+          null,
           null);
 
   @Test

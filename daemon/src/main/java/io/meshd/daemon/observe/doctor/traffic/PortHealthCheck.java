@@ -2,7 +2,6 @@ package io.meshd.daemon.observe.doctor.traffic;
 
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.check.Check;
@@ -36,7 +35,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
             .collect(Collectors.toSet());
     Set<String> withTasks =
         state.tasks().values().stream()
-            .filter(task -> task.serving() && task.status().state() == TaskState.RUNNING)
+            .filter(task -> task.serving() && task.status().runsWell())
             .filter(
                 task ->
                     Times.parse(task.status().timestamp(), Instant.MIN)

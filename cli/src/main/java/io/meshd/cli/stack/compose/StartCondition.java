@@ -1,0 +1,13 @@
+package io.meshd.cli.stack.compose;
+
+/**
+ * What a service needs of one in its {@code depends_on}.
+ *
+ * @param required whether it is held back if that service fails
+ * @param onlyStart whether that service's health does not matter
+ */
+public record StartCondition(boolean required, boolean onlyStart) {
+  public boolean needsReadiness() {
+    return required && !onlyStart;
+  }
+}

@@ -1,0 +1,109 @@
+package io.meshd.api.settings;
+
+import io.meshd.api.Services;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The labels that {@code stack deploy --compose} sets. They are stored, so none may change. */
+public final class ComposeLabels {
+  /** On every service of a project: the ID of the project's node. */
+  public static final String NODE = "meshd.compose.node";
+
+  /** On a service with Compose's life cycle. Those that 0.7 deployed lack it, and have Swarm's. */
+  public static final String LIFE_CYCLE = "meshd.compose.life-cycle";
+
+  /** On the containers of a plain service: their health check only reports. */
+  public static final String PLAIN = "meshd.compose.plain";
+
+  /** On containers: their name at the Engine while they run. */
+  public static final String CONTAINER_NAME = "meshd.compose.container-name";
+
+  /** On containers: the node gives each unmounted VOLUME of the image a {@link #volumeName}. */
+  public static final String KEEP_VOLUMES = "meshd.compose.keep-volumes";
+
+  /**
+   * Followed by a service's name, on the node where its task ran when it was converted. The value
+   * has that task's hostname, and {@code TARGET=VOLUME} for each of its anonymous volumes,
+   * separated by commas. Commas in a target are percent-encoded.
+   */
+  public static final String CONVERTED = "meshd.compose.converted.";
+
+  private ComposeLabels() {}
+
+  /** Whether the service belongs to a project, but has Swarm's life cycle. */
+  public static boolean needsConversion(Services.ServiceSpec spec) {
+    Map<String, String> labels = spec.labels();
+    return labels != null && labels.containsKey(NODE) && !labels.containsKey(LIFE_CYCLE);
+  }
+
+  /** What the deploy and doctor say of such services. */
+  public static String risks(Collection<String> services) {
+    return "these services have Swarm's life cycle, not Compose's: %s. Each new task, also after a crash or a reboot, gets another hostname and empty VOLUMEs where the file mounts nothing, and a failing health check kills it"
+        .formatted(String.join(", ", services));
+  }
+
+  public static boolean isPlain(Services.TaskSpec task) {
+    return ofContainer(task, PLAIN) != null;
+  }
+
+  public static boolean keepsVolumes(Services.TaskSpec task) {
+    return ofContainer(task, KEEP_VOLUMES) != null;
+  }
+
+  public static @Nullable String containerName(Services.TaskSpec task) {
+    return ofContainer(task, CONTAINER_NAME);
+  }
+
+  /** Whether the task has a label that its node must know. */
+  public static boolean isUsedBy(Services.TaskSpec task) {
+    return isPlain(task) || keepsVolumes(task) || containerName(task) != null;
+  }
+
+  private static @Nullable String ofContainer(Services.TaskSpec task, String key) {
+    Services.ContainerSpec container = task.containerSpec();
+    return container == null || container.labels() == null ? null : container.labels().get(key);
+  }
+
+  /**
+   * The volume that stands for an anonymous one of a replica. Users' data is stored under this
+   * name, so it must never change. The hash tells /a/b from /a-b.
+   */
+  public static String volumeName(String service, String target, String slot) {
+    return "%s%s-%08x.%s"
+        .formatted(service, target.replaceAll("\\W+", "-"), target.hashCode(), slot);
+  }
+
+  /** The form in which mount targets are compared and named: absolute, without a final slash. */
+  public static String target(String path) {
+    Deque<String> parts = new ArrayDeque<>();
+    for (String part : path.split("/", -1)) {
+      if (part.equals("..")) {
+        parts.pollLast();
+      } else if (!part.isEmpty() && !part.equals(".")) {
+        parts.add(part);
+      }
+    }
+    return "/" + String.join("/", parts);
+  }
+
+  /** Whether the Engine has chosen this volume's name. */
+  public static boolean isAnonymous(String volume) {
+    return volume.matches("\\p{XDigit}{64}");
+  }
+
+  /** The anonymous volumes that a node's {@link #CONVERTED} labels name. */
+  public static Set<String> convertedVolumes(@Nullable Map<String, String> nodeLabels) {
+    return Stream.ofNullable(nodeLabels)
+        .flatMap(labels -> labels.entrySet().stream())
+        .filter(label -> label.getKey().startsWith(CONVERTED))
+        .flatMap(label -> Stream.of(String.valueOf(label.getValue()).split("[,=]", -1)))
+        .filter(ComposeLabels::isAnonymous)
+        .collect(Collectors.toSet());
+  }
+}
