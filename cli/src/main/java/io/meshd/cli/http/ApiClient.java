@@ -154,6 +154,11 @@ public final class ApiClient {
     return checked(send(method, path, Map.of(), bytes(body), upgrade));
   }
 
+  /** Opens the streaming response to a request without a body. */
+  public UnixHttp.Answer open(String method, String path, Map<String, String> headers) {
+    return checked(send(method, path, headers, null, false));
+  }
+
   private UnixHttp.Answer checked(UnixHttp.Answer answer) {
     if (answer.status() < 400) {
       return answer;

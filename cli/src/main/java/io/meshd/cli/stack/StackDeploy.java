@@ -106,22 +106,24 @@ public final class StackDeploy extends CliCommand {
     if (resolveImage != null && !List.of("always", "changed", "never").contains(resolveImage)) {
       throw new Failure("--resolve-image must be always, changed or never");
     }
-    ComposePlan plan =
+    ComposePlan checked =
         ComposePlan.of(
             session(),
             new ComposeOptions(
                 argument(0), paths(), envFiles, profiles, resolveImage, withRegistryAuth));
     if (dryRun) {
-      plan.printDryRun(prune);
+      checked.printDryRun(prune);
       return;
     }
+    long begun = session().clock().nanoTime();
+    ComposePlan plan = checked.withImages(timeout);
     DeployedSpecs deployed = new DeployedSpecs(api());
     deployed.readStack(argument(0));
     plan.prepare();
     DeployStages stages =
         new DeployStages(plan.dependencies(), name -> send(plan, name, deployed), detach);
     try {
-      new StackWatch(session(), argument(0), deployed, stages, quiet).await(timeout);
+      new StackWatch(session(), argument(0), deployed, stages, quiet).await(timeout, begun);
     } catch (Failure e) {
       throw new Failure(
           e.text()

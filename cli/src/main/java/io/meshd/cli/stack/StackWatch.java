@@ -114,8 +114,13 @@ final class StackWatch {
    * @throws Failure with the cause
    */
   void await(GoDuration timeout) {
+    await(timeout, clock.nanoTime());
+  }
+
+  /** The same with a timeout that has begun at an earlier {@link WaitClock#nanoTime}. */
+  void await(GoDuration timeout, long begunNanos) {
     try {
-      converge(timeout);
+      converge(timeout, Math.max(1, timeout.nanos() - (clock.nanoTime() - begunNanos)));
     } finally {
       own().forEach(this::warnOfMovedVolumes);
     }
@@ -130,12 +135,12 @@ final class StackWatch {
     }
   }
 
-  private void converge(GoDuration timeout) {
+  private void converge(GoDuration timeout, long leftNanos) {
     RolloutReader reader = new RolloutReader(session.api(), stack);
     boolean done =
         new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))
             .until(
-                Duration.ofNanos(timeout.nanos()),
+                Duration.ofNanos(timeout.nanos() == 0 ? 0 : leftNanos),
                 () -> {
                   stages.sendDue();
                   return reader.read(

@@ -231,7 +231,7 @@ class ComposeDeployTest extends MeshctlOnSimulation {
       tmpfs: ["/run:uid=1"] | services.web.tmpfs[0]
       network_mode: none | services.web.network_mode
       entrypoint: [] | services.web.entrypoint
-      image: null, build: {context: .} | meshd builds no images
+      image: null, build: {context: .} | run `docker compose build`
       devices: [/dev/fuse] | allow-devices
       links: ["db:web"] | would name both
       deploy: {mode: global} | meshctl service rm s_web

@@ -5,8 +5,11 @@ import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.cli.command.Session;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.http.ApiFailure;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -14,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The deploy of a Compose project.
@@ -23,6 +28,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>{@link #of} translates the project, checks it against the existing data, and lets the
  *       manager try all requests. It changes nothing.
+ *   <li>{@link #withImages} pulls images, and plans again with what they declare.
  *   <li>{@link #prepare} creates what the services need.
  *   <li>The caller passes each service to {@link #send} when its {@link #dependencies} are ready.
  *   <li>{@link #finish} prunes.
@@ -31,6 +37,8 @@ import java.util.stream.Stream;
  * <p>Each step starts from what the cluster has, so a repeated deploy resumes an interrupted one.
  */
 public final class ComposePlan {
+  private final Session session;
+  private final ComposeOptions options;
   private final PrintStream out;
   private final PlanReport report;
   private final ComposeProject project;
@@ -46,10 +54,17 @@ public final class ComposePlan {
   private final ProjectNetworks networks;
   private final List<ProjectPayloads> payloads;
 
-  private ComposePlan(Session session, ComposeOptions options, PlanReport report) {
+  /** {@code earlier}: a plan of the same deploy, whose project and images this one keeps. */
+  private ComposePlan(
+      Session session, ComposeOptions options, PlanReport report, @Nullable ComposePlan earlier) {
+    this.session = session;
+    this.options = options;
     this.out = session.out();
     this.report = report;
-    project = new ComposeProject(session.docker(), options, report::warn);
+    project =
+        earlier != null
+            ? earlier.project
+            : new ComposeProject(session.docker(), options, report::warn);
     root = new Setting("", project.model(), report);
     stack = ExistingStack.read(session.api(), options.stack());
     root.get("services")
@@ -57,7 +72,8 @@ public final class ComposePlan {
         .forEach((key, file) -> services.put(key, new PlannedService(key, file, stack)));
     node = new ProjectNode(stack, report);
     binds = new BindSources(stack, node, project.directory());
-    images = new ProjectImages(stack, options, report, node.isCalled());
+    images =
+        earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);
     networks =
         new ProjectNetworks(stack, root.get("networks"), new ProjectNames(stack.name(), services));
     payloads =
@@ -72,9 +88,13 @@ public final class ComposePlan {
    * @throws Failure with all settings that cannot be honoured
    */
   public static ComposePlan of(Session session, ComposeOptions options) {
-    PlanReport report = new PlanReport();
+    return of(session, options, new PlanReport(), null);
+  }
+
+  private static ComposePlan of(
+      Session session, ComposeOptions options, PlanReport report, @Nullable ComposePlan earlier) {
     try {
-      ComposePlan plan = new ComposePlan(session, options, report);
+      ComposePlan plan = new ComposePlan(session, options, report, earlier);
       plan.translate();
       boolean translated = !report.hasErrors();
       plan.checkData();
@@ -88,11 +108,38 @@ public final class ComposePlan {
     }
   }
 
+  /**
+   * Pulls the images that the manager lacks, and returns a plan that knows them. A failed pull is
+   * only a warning, because the tasks' nodes pull for themselves.
+   *
+   * @param timeout for all pulls; zero for none
+   */
+  public ComposePlan withImages(GoDuration timeout) {
+    List<ImagePull> pulls = images.missing(services.values());
+    long limit = timeout.nanos() == 0 ? Long.MAX_VALUE : timeout.nanos();
+    long begun = session.clock().nanoTime();
+    for (ImagePull pull : pulls) {
+      out.println("Pulling image " + pull.image());
+      out.flush();
+      try {
+        pull.run(Duration.ofNanos(limit - (session.clock().nanoTime() - begun)))
+            .ifPresent(error -> report.warn("cannot pull image " + pull.image() + ": " + error));
+      } catch (TimeoutException _) {
+        throw new Failure(
+            "image %s was not pulled within %s, and the stack was not changed"
+                .formatted(pull.image(), timeout));
+      }
+      report.printWarnings(session.err());
+    }
+    return pulls.isEmpty() ? this : of(session, options, report, this);
+  }
+
   private void translate() {
     if (services.isEmpty()) {
       report.refuse("the project has no services, or they need --profile");
     }
     services.values().forEach(this::readDependencies);
+    images.choose(services.values());
     for (PlannedService service : services.values()) {
       ContainerSettings.translate(service, project.directory());
       DeploySettings.translate(service);
@@ -100,8 +147,9 @@ public final class ComposePlan {
       networks.attach(service);
       PortSettings.translate(service, networks.isInternalOnly(service));
       payloads.forEach(kind -> kind.attach(service));
-      images.choose(service);
+      images.translate(service);
       node.place(service);
+      images.checkPlatform(service);
       ServiceSender.keepFlags(service);
     }
     root.ignore("name");
@@ -268,16 +316,14 @@ public final class ComposePlan {
 
   /** Creates or updates a service, and returns a line that says so. */
   public String send(String name) {
-    return new ServiceSender(stack, images)
-        .send(
-            services.values().stream()
-                .filter(one -> one.name.equals(name))
-                .findFirst()
-                .orElseThrow());
+    PlannedService service =
+        services.values().stream().filter(one -> one.name.equals(name)).findFirst().orElseThrow();
+    images.tag(service); // the new version may change the data, however this deploy ends
+    return new ServiceSender(stack, images).send(service);
   }
 
   public void finish(boolean prune) {
-    services.values().forEach(images::tag);
+    services.values().forEach(images::tag); // a task may have pulled what the deploy could not
     obsolete()
         .forEach(
             (name, service) -> {

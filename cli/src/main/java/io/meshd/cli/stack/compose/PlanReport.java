@@ -2,6 +2,7 @@ package io.meshd.cli.stack.compose;
 
 import io.meshd.cli.grammar.Failure;
 import java.io.PrintStream;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -9,6 +10,7 @@ import java.util.Set;
 final class PlanReport {
   private final Set<String> errors = new LinkedHashSet<>();
   private final Set<String> warnings = new LinkedHashSet<>();
+  private final Set<String> printed = new HashSet<>();
 
   void refuse(String text) {
     errors.add(text);
@@ -18,8 +20,13 @@ final class PlanReport {
     warnings.add(text);
   }
 
+  /** Prints those that it has not printed before. */
   void printWarnings(PrintStream err) {
-    warnings.forEach(text -> err.println("WARNING: " + text));
+    for (String text : warnings) {
+      if (printed.add(text)) {
+        err.println("WARNING: " + text);
+      }
+    }
   }
 
   void throwErrors() {

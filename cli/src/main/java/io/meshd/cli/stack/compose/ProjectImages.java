@@ -1,316 +1,300 @@
 package io.meshd.cli.stack.compose;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.Containers;
-import io.meshd.api.Json;
 import io.meshd.api.RestartCondition;
-import io.meshd.api.Services;
-import io.meshd.cli.grammar.UserEnvironment;
-import io.meshd.cli.http.ApiClient;
-import io.meshd.cli.http.ApiFailure;
-import io.meshd.cli.registry.RegistryLogins;
-import io.meshd.cli.service.ImageDigest;
+import io.meshd.api.TaskState;
+import io.meshd.api.Tasks;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Chooses each service's image, and upgrades none unasked. Nodes pull a tag again for every task,
- * so a spec names the digest, or the ID of an image that came from no registry.
+ * Gives each service its image, by one {@link ImageChoice} for each name. A deploy that plans again
+ * after its pulls uses the same object, and so gets the same versions.
  */
 final class ProjectImages {
-  /** The image as the file names it. Docker's stack client sets this label too. */
-  private static final String NAME_LABEL = "com.docker.stack.image";
-
-  /** Marks an image that was taken from the node, so that other nodes may be unable to pull it. */
-  private static final String LOCAL_LABEL = "meshd.compose.local-image";
-
   private final ExistingStack stack;
+  private final ComposeProject project;
   private final ComposeOptions options;
   private final PlanReport report;
-  private final boolean onProjectNode;
+  private final ImageRegistries registries;
+  private final ManagerImages manager;
+  private final PlatformSettings platforms;
 
-  /** The registries' responses by image name, so that all services get the same version. */
-  private final Map<String, Optional<Choice>> resolved = new HashMap<>();
+  /** By the services' names in the file. One without a valid name is left out. */
+  private final Map<String, ImageName> names = new HashMap<>();
 
-  private final Map<String, Boolean> inRegistry = new HashMap<>();
-
-  private record Choice(String image, JsonNode platforms, boolean local) {
-    static Choice of(JsonNode spec) {
-      return new Choice(
-          spec.at("/TaskTemplate/ContainerSpec/Image").asText(),
-          spec.at("/TaskTemplate/Placement/Platforms"),
-          spec.path("Labels").has(LOCAL_LABEL));
-    }
-  }
+  private final Map<ImageName, ImageChoice> choices = new HashMap<>();
+  private boolean keepsVersions;
 
   ProjectImages(
-      ExistingStack stack, ComposeOptions options, PlanReport report, boolean onProjectNode) {
+      ExistingStack stack,
+      ComposeProject project,
+      ComposeOptions options,
+      ProjectNode node,
+      PlanReport report) {
     this.stack = stack;
+    this.project = project;
     this.options = options;
     this.report = report;
-    this.onProjectNode = onProjectNode;
-  }
-
-  void choose(PlannedService service) {
-    Setting image = service.file.get("image");
-    service.file.ignore("build");
-    Setting policy = service.file.get("pull_policy");
-    Setting platform = service.file.get("platform");
-    policy.allowOnly("always", "never", "missing", "if_not_present");
-    if (repository(image.text()).matches(".*[A-Z][^/]*")
-        || !image.text().matches("[\\w\\[][\\w.:/@+\\[\\]-]*")) {
-      image.refuse(
-          image.isSet()
-              ? "is not a valid name"
-              : "meshd builds no images: name one, and run `docker compose build --push`");
-      return;
-    }
-    if (service.file.get("build").isSet()) {
-      service
-          .file
-          .get("build")
-          .warn("meshd builds no images: build and push " + image.text() + " yourself");
-    }
-    Choice choice =
-        choose(
-            service,
-            name(service),
-            Objects.requireNonNullElse(options.resolveImage(), policy.text()));
-    service.labels().put(NAME_LABEL, image.text());
-    service.container.put("Image", choice.image);
-    JsonNode platforms = platform.isSet() ? platforms(platform) : choice.platforms;
-    if (!platforms.isEmpty()) {
-      service.task.withObject("/Placement").set("Platforms", platforms);
-    }
-    if (choice.local) {
-      service.labels().put(LOCAL_LABEL, "true");
-      // Other tasks try another node after a rejection.
-      if (RestartCondition.NONE.matches(service.task.at("/RestartPolicy/Condition").asText())) {
-        service.localNeeds.add("the node's copy of " + image.text());
-      }
-    }
-    warnOfVolumes(service, choice.image);
-    warnOfOtherVersions(service, choice);
-  }
-
-  private void warnOfOtherVersions(PlannedService service, Choice choice) {
-    String name = name(service);
-    if (choice.image.startsWith("sha256:") && stack.info().at("/Swarm/Nodes").asInt() > 1) {
-      report.warn(
-          "image %s was found in no registry, so it runs only on the nodes that have it"
-              .formatted(name));
-    }
-    JsonNode tagged = onProjectNode ? inspect(name) : MissingNode.getInstance();
-    if (tagged.isMissingNode() || tagged.path("Id").equals(inspect(choice.image).path("Id"))) {
-      return;
-    }
-    if (!isFresh(name, choice.image)) {
-      report.warn(
-          "this node has another version of %s than the stack, which keeps its own without --resolve-image always"
-              .formatted(name));
-    } else if (isUnpushed(name)) {
-      report.warn(
-          "this node's %s was never pushed, so the stack gets the registry's version"
-              .formatted(name));
-    }
-  }
-
-  /** Whether this deploy has got the image from the registry. */
-  private boolean isFresh(String name, String image) {
-    return resolved
-        .getOrDefault(name, Optional.empty())
-        .filter(choice -> choice.image.equals(image))
-        .isPresent();
-  }
-
-  private boolean isUnpushed(String name) {
-    return fromNode(name).filter(choice -> choice.image.startsWith("sha256:")).isPresent();
-  }
-
-  private Choice choose(PlannedService service, String name, String policy) {
-    Optional<Choice> kept =
-        Stream.concat(Stream.of(service.deployed), stack.services().values().stream())
-            .map(one -> one.path("Spec"))
-            .filter(spec -> runs(spec, name))
-            .map(Choice::of)
-            .findFirst();
-    Choice plain = new Choice(name, MissingNode.getInstance(), false);
-    if (!policy.equals("always")) {
-      boolean asks = !policy.equals("never");
-      return kept.or(() -> fromNode(name))
-          .or(() -> asks ? fromRegistry(name) : Optional.empty())
-          .orElse(plain);
-    }
-    // Without the registry, the node's tag is newer only for an image that was built or loaded
-    // there.
-    return fromRegistry(name)
-        .or(() -> kept.filter(old -> !old.local && old.image.contains("@")))
-        .or(() -> fromNode(name))
-        .or(() -> kept)
-        .orElse(plain);
-  }
-
-  /** Whether a spec has a version of the named image, and nobody has set another by hand. */
-  private static boolean runs(JsonNode spec, String name) {
-    String image = Choice.of(spec).image;
-    String stored =
-        normalized(
-            image.startsWith("sha256:") ? spec.path("Labels").path(NAME_LABEL).asText() : image);
-    return stored.equals(name) || stored.startsWith(name + "@");
-  }
-
-  private static String name(PlannedService service) {
-    return normalized(service.file.get("image").text());
-  }
-
-  /** With a tag, and without Docker's own registry unless the name would then mean a process. */
-  private static String normalized(String image) {
-    String name = ImageDigest.withTag(image.replaceFirst("^(docker\\.io/)?(library/)?", ""));
-    return repository(name).equals(Services.TaskSpec.PROCESS) ? "docker.io/library/" + name : name;
-  }
-
-  private static String repository(String image) {
-    return image.replaceFirst("(:[^/:@]*)?(@.*)?$", "");
-  }
-
-  private JsonNode inspect(String image) {
-    return stack.fromEngine("/images/" + image + "/json");
-  }
-
-  private Optional<Choice> fromNode(String name) {
-    JsonNode image =
-        onProjectNode && !name.contains("@") ? inspect(name) : MissingNode.getInstance();
-    if (image.isMissingNode()) {
-      return Optional.empty();
-    }
-    String pinned =
-        image
-            .path("RepoDigests")
-            .valueStream()
-            .map(JsonNode::asText)
-            .filter(digest -> repository(normalized(digest)).equals(repository(name)))
-            .map(digest -> name + digest.substring(digest.indexOf('@')))
-            .filter(
-                reference ->
-                    !reference.endsWith(image.path("Id").asText()) || isInRegistry(reference))
-            .findFirst()
-            .orElse(image.path("Id").asText());
-    return Optional.of(new Choice(pinned, linux(stack.info().path("Architecture").asText()), true));
+    registries = new ImageRegistries(stack.api(), options.withRegistryAuth(), report);
+    manager = new ManagerImages(stack, registries, node.isCalled());
+    platforms = new PlatformSettings(manager, node.id());
   }
 
   /**
-   * In containerd's store every image has a digest, which is its ID. For an image that was never
-   * pushed, a reference with that digest stops resolving when its tag is built again.
+   * Lets each deployed service keep the version that it runs, whatever a pull policy or a rebuild
+   * says, and refuses one whose image has another name now. Call it before {@link #choose}.
    */
-  private boolean isInRegistry(String reference) {
-    return inRegistry.computeIfAbsent(
-        reference,
-        _ -> {
-          try {
-            return stack
-                .api()
-                .getTree("/distribution/" + reference + "/json", login(reference))
-                .has("Descriptor");
-          } catch (ApiFailure _) {
-            return false;
-          }
-        });
+  void keepRunningVersions() {
+    keepsVersions = true;
   }
 
-  private Optional<Choice> fromRegistry(String name) {
-    return resolved.computeIfAbsent(
-        name,
-        _ -> {
-          ObjectNode spec = Json.MAPPER.createObjectNode();
-          spec.withObject("/TaskTemplate/ContainerSpec").put("Image", name);
-          new ImageDigest(
-                  stack.api(),
-                  login(name),
-                  _ ->
-                      report.warn(
-                          "cannot look up image %s in its registry: check its name, and pass --with-registry-auth for a private one"
-                              .formatted(name)))
-              .pin(spec);
-          return Optional.of(Choice.of(spec)).filter(choice -> choice.image.contains("@"));
-        });
-  }
-
-  private static JsonNode platforms(Setting platform) {
-    if (!platform.text().matches("linux(/.+)?")) {
-      platform.refuse("only Linux is supported");
+  /** Chooses a version for each name that has none yet. */
+  void choose(Collection<PlannedService> services) {
+    for (PlannedService service : services) {
+      if (!names.containsKey(service.key)) {
+        findName(service).ifPresent(name -> names.put(service.key, name));
+      }
     }
-    return linux(platform.text().replaceFirst("^linux/?([^/]*).*", "$1"));
+    services.stream()
+        .filter(service -> names.containsKey(service.key))
+        .collect(Collectors.groupingBy(this::name))
+        .forEach((name, users) -> choices.computeIfAbsent(name, _ -> choose(name, users)));
   }
 
-  /** Nodes name their version of 32-bit ARM, so "arm" would match none. */
-  private static JsonNode linux(String architecture) {
-    return Json.MAPPER.valueToTree(
-        List.of(
-            new Containers.Platform(architecture.matches("|arm") ? null : architecture, "linux")));
+  private ImageChoice choose(ImageName name, List<PlannedService> users) {
+    DeployedImages deployed = DeployedImages.of(stack, name);
+    ImageChoice.Policy policy =
+        users.stream().map(this::policy).max(Comparator.naturalOrder()).orElseThrow();
+    boolean built = users.stream().anyMatch(ProjectImages::isBuilt);
+    return new ImageChoice(
+        deployed, new ImageChoice.Request(policy, built, keepsVersions), manager, report);
   }
 
-  private void warnOfVolumes(PlannedService service, String image) {
-    List<Path> covered =
+  private static boolean isBuilt(PlannedService service) {
+    return service.file.get("build").isSet();
+  }
+
+  private ImageChoice.Policy policy(PlannedService service) {
+    String ofFile = service.file.get("pull_policy").text();
+    // Anybody could publish an image under the name that Compose makes up.
+    if (!service.file.get("image").isSet() || ofFile.equals("build")) {
+      return ImageChoice.Policy.NEVER;
+    }
+    return switch (Objects.requireNonNullElse(options.resolveImage(), ofFile)) {
+      case "always" -> ImageChoice.Policy.ALWAYS;
+      case "never" -> ImageChoice.Policy.NEVER;
+      default -> ImageChoice.Policy.MISSING;
+    };
+  }
+
+  private Optional<ImageName> findName(PlannedService service) {
+    Setting image = service.file.get("image");
+    String text = image.isSet() || !isBuilt(service) ? image.text() : builtName(service);
+    return ImageName.isValid(text) ? Optional.of(ImageName.of(text)) : Optional.empty();
+  }
+
+  /** Compose names a build PROJECT-SERVICE, and its name for the project may not be the stack's. */
+  private String builtName(PlannedService service) {
+    String own = stack.name() + "-" + service.key;
+    String usual = project.defaultName() + "-" + service.key;
+    if (own.equals(usual) || !ImageName.isValid(own) || !ImageName.isValid(usual)) {
+      return own;
+    }
+    List<String> both = List.of(own, usual);
+    Stream<String> deployed =
+        both.stream()
+            .filter(one -> DeployedImages.runs(service.deployed.path("Spec"), ImageName.of(one)));
+    List<String> tagged =
+        both.stream().filter(one -> !manager.tagged(ImageName.of(one)).isMissingNode()).toList();
+    if (tagged.size() > 1) {
+      service
+          .file
+          .get("build")
+          .warn(
+              "this node has both %s and %s, and `docker compose -p %s build` makes the one that the stack gets"
+                  .formatted(own, usual, stack.name()));
+    }
+    return (keepsVersions
+            ? Stream.concat(deployed, tagged.stream())
+            : Stream.concat(tagged.stream(), deployed))
+        .findFirst()
+        .orElse(usual);
+  }
+
+  private ImageName name(PlannedService service) {
+    return Objects.requireNonNull(names.get(service.key));
+  }
+
+  private ImageChoice choice(PlannedService service) {
+    return Objects.requireNonNull(choices.get(name(service)));
+  }
+
+  /** Writes the chosen image into the service's spec. */
+  void translate(PlannedService service) {
+    Setting image = service.file.get("image");
+    Setting policy = service.file.get("pull_policy");
+    service.file.ignore("build", "platform");
+    policy.allowOnly("always", "never", "missing", "if_not_present", "build");
+    if (!names.containsKey(service.key)) {
+      image.refuse(
+          image.isSet()
+              ? "is not a valid name"
+              : "is needed, because the service's name is not valid for an image");
+      return;
+    }
+    if (policy.text().equals("build")) {
+      policy.warn("meshd builds no images: run `docker compose build` before each deploy");
+    }
+    ImageChoice choice = choice(service);
+    if (isBuilt(service) && choice.version().isEmpty()) {
+      refuseMissingBuild(service);
+    }
+    ImageVersion version =
+        keepsVersions && !service.deployed.isMissingNode()
+            ? runningVersion(service)
+            : choice.versionFor(service.deployed);
+    version.writeTo(service.spec);
+    service
+        .labels()
+        .put(DeployedImages.NAME_LABEL, image.isSet() ? image.text() : name(service).text());
+    choice.deployed().number(version, service.labels());
+    platforms.translate(service, version, choice);
+    // Other tasks try another node after a rejection.
+    if (version.local()
+        && RestartCondition.NONE.matches(service.task.at("/RestartPolicy/Condition").asText())) {
+      service.localNeeds.add(
+          "the node's copy of " + (image.isSet() ? image.text() : name(service)));
+    }
+    warnOfVolumes(service);
+    choice.warnOfOtherVersions(version);
+  }
+
+  private void refuseMissingBuild(PlannedService service) {
+    ImageName name = name(service);
+    service
+        .file
+        .get("build")
+        .refuse(
+            "image %s is missing, and meshd builds no images: run `docker compose build`%s%s"
+                .formatted(
+                    name,
+                    manager.onProjectNode() ? "" : " and the deploy on the project's node",
+                    choice(service).mayAskRegistry()
+                        ? "; " + registries.whyNotFound(name.text())
+                        : ""));
+  }
+
+  /** A task can be older than its service's spec, and a bare tag may have moved since its start. */
+  private ImageVersion runningVersion(PlannedService service) {
+    ImageName name = name(service);
+    ImageVersion version = DeployedImages.version(service.deployed);
+    if (!DeployedImages.runs(service.deployed.path("Spec"), name)) {
+      service
+          .file
+          .get("image")
+          .refuse(
+              "the service must keep %s in this deploy: change its image in another one"
+                  .formatted(version.reference()));
+    }
+    List<Tasks.Task> running =
+        stack.tasks(service.deployed).stream().filter(task -> task.is(TaskState.RUNNING)).toList();
+    List<String> references = running.stream().map(DeployedImages::reference).distinct().toList();
+    if (!running.isEmpty() && !references.equals(List.of(version.reference()))) {
+      service
+          .file
+          .get("image")
+          .refuse("its tasks still run another version: first complete or roll back its update");
+    }
+    List<String> ids = running.stream().flatMap(ImageChoice::imageId).distinct().toList();
+    return version.isPinned() || ids.size() != 1
+        ? version
+        : manager
+            .version(name, manager.inspect(ids.getFirst()))
+            .orElse(new ImageVersion(ids.getFirst(), true));
+  }
+
+  /** Call it when the service has its constraints. */
+  void checkPlatform(PlannedService service) {
+    platforms.requireNode(service);
+  }
+
+  /**
+   * The absolute, normalized paths of the {@code VOLUME}s of a translated service's image; empty if
+   * the manager's Engine lacks the image.
+   */
+  Optional<Set<String>> volumes(PlannedService service) {
+    return Optional.of(ImageVersion.of(service.spec).reference())
+        .filter(reference -> !reference.isEmpty())
+        .map(manager::inspect)
+        .filter(image -> !image.isMissingNode())
+        .map(
+            image ->
+                image
+                    .at("/Config/Volumes")
+                    .propertyStream()
+                    .map(volume -> normalized(volume.getKey()))
+                    .collect(Collectors.toCollection(TreeSet::new)));
+  }
+
+  private static String normalized(String path) {
+    return Path.of("/", path).normalize().toString();
+  }
+
+  private void warnOfVolumes(PlannedService service) {
+    List<String> covered =
         service
             .container
             .path("Mounts")
             .valueStream()
-            .map(mount -> Path.of(mount.path("Target").asText()))
+            .map(mount -> normalized(mount.path("Target").asText()))
             .toList();
-    inspect(image)
-        .at("/Config/Volumes")
-        .forEachEntry(
-            (volume, _) -> {
-              if (!covered.contains(Path.of(volume)) && !service.isJob()) {
-                service.file.warn(
-                    "each new task starts with an empty %1$s, a VOLUME of its image; to keep that data, add %1$s to its volumes"
-                        .formatted(volume));
-              }
-            });
+    for (String volume : volumes(service).orElse(Set.of())) {
+      if (!covered.contains(volume) && !service.isJob()) {
+        service.file.warn(
+            "each new task starts with an empty %1$s, a VOLUME of its image; to keep that data, add %1$s to its volumes"
+                .formatted(volume));
+      }
+    }
+  }
+
+  /**
+   * The pulls after which the manager's Engine has the services' images; none without an Engine.
+   */
+  List<ImagePull> missing(Collection<PlannedService> services) {
+    List<ImageName> missing =
+        services.stream()
+            .filter(service -> choice(service).mayAskRegistry() && platforms.fitsManager(service))
+            .map(service -> ImageVersion.of(service.spec))
+            .filter(ImageVersion::hasDigest)
+            .map(version -> ImageName.of(version.reference()))
+            .distinct()
+            .filter(image -> !manager.has(image.text()))
+            .toList();
+    return missing.isEmpty() || stack.fromEngine("/images/json").isMissingNode()
+        ? List.of()
+        : missing.stream()
+            .map(image -> new ImagePull(stack.api(), image, registries.login(image)))
+            .toList();
   }
 
   /** The headers with the user's login for the service's image, if the flag asks for that. */
   Map<String, String> login(PlannedService service) {
-    return login(name(service));
+    return registries.login(name(service));
   }
 
-  private Map<String, String> login(String image) {
-    return options.withRegistryAuth()
-        ? Map.of(
-            "X-Registry-Auth",
-            RegistryLogins.read(UserEnvironment.get(), report::warn).header(image))
-        : Map.of();
-  }
-
-  /**
-   * Gives a pulled image its tag on this node, as Compose's pull does. A deploy after {@code stack
-   * rm}, or a return to Compose, then finds the version that wrote the data.
-   */
+  /** See {@link ImageChoice#moveTag}. */
   void tag(PlannedService service) {
-    String name = name(service);
-    String image = service.container.path("Image").asText();
-    boolean fresh = isFresh(name, image) && !isUnpushed(name);
-    if (onProjectNode
-        && image.startsWith(name + "@")
-        && (fresh || inspect(name).isMissingNode())
-        && !inspect(image).isMissingNode()) {
-      stack
-          .api()
-          .call(
-              "POST",
-              "/images/%s/tag?repo=%s&tag=%s"
-                  .formatted(
-                      image,
-                      ApiClient.encode(repository(name)),
-                      name.substring(name.lastIndexOf(':') + 1)),
-              null);
-    }
+    ImageChoice choice = choice(service);
+    choice.version().filter(ImageVersion.of(service.spec)::equals).ifPresent(choice::moveTag);
   }
 }

@@ -65,6 +65,10 @@ final class ProjectNode {
     return id.equals(stack.info().at("/Swarm/NodeID").asText());
   }
 
+  String id() {
+    return id;
+  }
+
   String hostname() {
     return hostname(id);
   }

@@ -1,0 +1,77 @@
+package io.meshd.cli.stack.compose;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.meshd.cli.http.ApiClient;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The images in the Engine of the manager that meshctl calls.
+ *
+ * @param onProjectNode whether its tags are the project's
+ */
+record ManagerImages(ExistingStack stack, ImageRegistries registries, boolean onProjectNode) {
+  /** A missing node if the Engine lacks the image. */
+  JsonNode inspect(String reference) {
+    return stack.fromEngine("/images/" + reference + "/json");
+  }
+
+  boolean has(String reference) {
+    return !inspect(reference).isMissingNode();
+  }
+
+  /** Whether the image, as {@link #inspect} returns it, exists and is the referenced one. */
+  boolean isSame(JsonNode image, String reference) {
+    return !image.isMissingNode() && image.path("Id").equals(inspect(reference).path("Id"));
+  }
+
+  /** The image that has the name on the project's node; a missing node on any other manager. */
+  JsonNode tagged(ImageName name) {
+    return onProjectNode && !name.hasDigest() ? inspect(name.text()) : MissingNode.getInstance();
+  }
+
+  Optional<ImageVersion> taggedVersion(ImageName name) {
+    return version(name, tagged(name));
+  }
+
+  /**
+   * Pins an image of this Engine by its digest, or else by its ID. In containerd's store every
+   * image has a digest, which is its ID. For an image that was never pushed, a reference with that
+   * digest stops resolving when its tag is built again, so the registry must confirm it.
+   */
+  Optional<ImageVersion> version(ImageName name, JsonNode image) {
+    if (image.isMissingNode()) {
+      return Optional.empty();
+    }
+    String id = image.path("Id").asText();
+    return Optional.of(
+        new ImageVersion(
+            digests(name, image).stream()
+                .filter(digest -> !digest.endsWith(id) || registries.find(digest).isPresent())
+                .findFirst()
+                .orElse(id),
+            true));
+  }
+
+  /** The name with each digest that the image has in the name's repository. */
+  List<String> digests(ImageName name, JsonNode image) {
+    return image
+        .path("RepoDigests")
+        .valueStream()
+        .map(JsonNode::asText)
+        .filter(digest -> ImageName.of(digest).repository().equals(name.repository()))
+        .map(digest -> name + digest.substring(digest.indexOf('@')))
+        .toList();
+  }
+
+  /** Whether the registry may be unable to restore the image that has this name. */
+  boolean isUnpushed(ImageName name) {
+    return taggedVersion(name).filter(ImageVersion::isId).isPresent();
+  }
+
+  void tag(String reference, ImageName name) {
+    String query = "repo=%s&tag=%s".formatted(ApiClient.encode(name.repository()), name.tag());
+    stack.api().call("POST", "/images/" + reference + "/tag?" + query, null);
+  }
+}
