@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     })
 public final class StackDeploy extends CliCommand {
   private static final String HEALTH_HINT =
-      "\nUnlike Compose, meshd replaces a task whose health check fails. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
+      "\nUnlike Compose, meshd replaces the unhealthy tasks of a service that is not plain, or not converted. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
 
   @Option(
       names = {"-c", "--compose-file"},
@@ -34,6 +34,12 @@ public final class StackDeploy extends CliCommand {
 
   @Option(names = "--compose", description = "Deploy the project as Docker Compose reads it")
   boolean compose;
+
+  @Option(
+      names = "--convert",
+      description =
+          "Give Compose's life cycle to a project that meshd 0.7 deployed, keeping its data (with --compose)")
+  boolean convert;
 
   @Option(names = "--dry-run", description = "Print what would be deployed (with --compose)")
   boolean dryRun;
@@ -96,6 +102,9 @@ public final class StackDeploy extends CliCommand {
       deployProject();
       return 0;
     }
+    if (convert) {
+      throw new Failure("--convert needs --compose");
+    }
     if (dryRun || !envFiles.isEmpty() || !profiles.isEmpty()) {
       throw new Failure("--dry-run, --env-file and --profile need --compose");
     }
@@ -110,7 +119,7 @@ public final class StackDeploy extends CliCommand {
         ComposePlan.of(
             session(),
             new ComposeOptions(
-                argument(0), paths(), envFiles, profiles, resolveImage, withRegistryAuth));
+                argument(0), paths(), envFiles, profiles, resolveImage, withRegistryAuth, convert));
     if (dryRun) {
       checked.printDryRun(prune);
       return;

@@ -202,7 +202,7 @@ class ComposeProjectsTest {
         0,
         "demo_store is tied to n1",
         "8080->80/tcp on all nodes",
-        "empty /uncovered");
+        "its image's volume at /uncovered");
     assertIterableEquals(underCompose, containers("com.docker.swarm.service.name=demo_"));
   }
 
@@ -240,7 +240,7 @@ class ComposeProjectsTest {
 
   @Test
   @Order(5)
-  void failedHealthCheckSaysHowToDisableIt() {
+  void failedHealthCheckFailsTheDeployButStopsNothing() {
     project.write("sick.env", "CHECK=false");
     project.write(
         "sick.yaml",
@@ -249,11 +249,53 @@ class ComposeProjectsTest {
         project.run(
             "n1", "meshctl stack deploy --compose --env-file sick.env -c - sick <sick.yaml"),
         1,
-        "disable: true");
+        "unhealthy, but not stopped: health check exited with 1");
+    assertSays(
+        project.run("n1", "meshctl exec sick_web true; meshctl service logs sick_web"),
+        0,
+        "health check exited with 1");
+    assertSays(project.run("n1", "meshctl doctor"), 1, "is unhealthy on n1");
   }
 
   @Test
   @Order(6)
+  void containerNamePassesFromTaskToTaskAndSparesOtherContainers() {
+    project.write(
+        "named.yaml",
+        "services: {db: {image: busybox, container_name: base, init: true, restart: always, command: sh -c 'echo run; exec sleep 100000', deploy: {restart_policy: {delay: 1s}}}}");
+    String deploy = "meshctl stack deploy --compose -d -c named.yaml named";
+    project.sh("docker create --name base busybox");
+    assertSays(project.run("n1", deploy), 1, "another container on n1 has the name base");
+    project.sh("docker rm base; " + deploy);
+    await().untilAsserted(() -> project.sh("docker exec base true"));
+    project.sh("docker commit base copy; docker kill base");
+    await()
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    "run\nrun",
+                    project.sh("docker exec base true; meshctl service logs --raw named_db")));
+
+    project.sh("docker-compose -p named -f sick.yaml --env-file sick.env create");
+    assertSays(project.run("n1", "meshctl doctor"), 1, "docker rm -f named-web-1");
+    project.sh("docker-compose -p named -f sick.yaml --env-file sick.env down");
+
+    // It has the task's labels and name, and must outlast the removal of the tasks' containers.
+    project.sh("meshctl service scale -d named_db=0");
+    await().untilAsserted(() -> project.sh("docker create --name base copy"));
+    project.sh("meshctl stack rm named");
+    await()
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    "base",
+                    project.sh(
+                        "docker ps -af label=com.docker.swarm.service.name=named_db --format {{.Names}}")));
+    project.sh("docker rm base");
+  }
+
+  @Test
+  @Order(7)
   @LongTier
   void localBuildSurvivesItsRebuildInContainerdsStore() {
     project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");

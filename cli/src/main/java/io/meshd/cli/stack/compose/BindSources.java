@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks the bind mounts of tied services. Compose resolves their paths on meshctl's machine, but
- * the project's node mounts them, and would create an empty directory for a wrong one.
+ * Checks the bind mounts of services. Compose resolves their paths on meshctl's machine, but the
+ * project's node mounts them, and would create an empty directory for a wrong one.
  */
 record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
   private boolean isOnNode() {
@@ -44,6 +44,44 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
                         "%s replaces %s, whose files stay there"
                             .formatted(source, old.path("Source").asText())));
       }
+    }
+  }
+
+  /** Compose ignores a placement, and any other node would start the service in a new directory. */
+  void checkOwnPlacement(PlannedService service) {
+    JsonNode old = service.deployed.path("Spec");
+    boolean samePlaces =
+        service
+            .task
+            .at("/Placement/Constraints")
+            .equals(old.at("/TaskTemplate/Placement/Constraints"));
+    for (JsonNode mount : PlannedService.mounts(service.spec, "bind").toList()) {
+      String source = mount.path("Source").asText();
+      if (service.mayMove(stack)
+          && service.convertedTask == null
+          && isCreated(mount)
+          && !mount.path("ReadOnly").asBoolean()
+          && !(samePlaces && PlannedService.sources(old, "bind").anyMatch(source::equals))
+          && isOnlyHere(Path.of(source))) {
+        service
+            .file
+            .get("deploy")
+            .get("placement")
+            .refuse(
+                "on any other node %s would be a new, empty directory: add the constraint node.hostname == %s, or write `create_host_path: false` if all nodes have it"
+                    .formatted(source, node.hostname()));
+      }
+    }
+  }
+
+  private boolean isOnlyHere(Path source) {
+    try {
+      return Files.exists(source)
+          ? Files.isDirectory(source)
+              && !Files.getFileStore(source).type().matches("nfs4?|cifs|smb3|ceph|fuse.*")
+          : source.startsWith(directory);
+    } catch (IOException _) {
+      return true;
     }
   }
 

@@ -14,4 +14,5 @@ public record ComposeOptions(
     List<String> envFiles,
     List<String> profiles,
     @Nullable String resolveImage,
-    boolean withRegistryAuth) {}
+    boolean withRegistryAuth,
+    boolean convert) {}

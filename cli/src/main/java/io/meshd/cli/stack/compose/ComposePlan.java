@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
@@ -49,6 +50,7 @@ public final class ComposePlan {
   private final Map<String, PlannedService> services = new TreeMap<>();
 
   private final ProjectNode node;
+  private final LifeCycle lifeCycle;
   private final BindSources binds;
   private final ProjectImages images;
   private final ProjectNetworks networks;
@@ -71,6 +73,7 @@ public final class ComposePlan {
         .entries()
         .forEach((key, file) -> services.put(key, new PlannedService(key, file, stack)));
     node = new ProjectNode(stack, report);
+    lifeCycle = new LifeCycle(stack, node, report, options.convert());
     binds = new BindSources(stack, node, project.directory());
     images =
         earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);
@@ -139,6 +142,10 @@ public final class ComposePlan {
       report.refuse("the project has no services, or they need --profile");
     }
     services.values().forEach(this::readDependencies);
+    services.values().forEach(lifeCycle::decide);
+    if (options.convert()) {
+      images.keepRunningVersions();
+    }
     images.choose(services.values());
     for (PlannedService service : services.values()) {
       ContainerSettings.translate(service, project.directory());
@@ -148,10 +155,14 @@ public final class ComposePlan {
       PortSettings.translate(service, networks.isInternalOnly(service));
       payloads.forEach(kind -> kind.attach(service));
       images.translate(service);
+      lifeCycle.apply(service, images.volumes(service));
       node.place(service);
+      service.labels().put(ComposeLabels.DIRECTORY, project.directory().toString());
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
     }
+    lifeCycle.report(services.values());
+    new TiedReservations(stack, report).check(node.id(), services.values());
     root.ignore("name");
     root.refuseUnread();
   }
@@ -186,13 +197,15 @@ public final class ComposePlan {
 
   private void checkData() {
     ExistingData data = new ExistingData(stack, project, List.copyOf(services.values()), report);
-    data.refuseContainers();
+    Stream.of(stack.calledNode(), node.id()).distinct().forEach(data::refuseContainers);
+    services.values().forEach(new OtherOwners(stack, project.directory())::check);
     networks.refuseLeftovers();
     if (node.isCalled()) {
       data.checkVolumes(root.get("volumes"));
     }
     data.refuseRenamedWriters(obsolete().values());
     tied().forEach(binds::check);
+    services.values().forEach(binds::checkOwnPlacement);
   }
 
   /** Each call's ID is the name by which its errors are reported. */
@@ -280,15 +293,24 @@ public final class ComposePlan {
 
   private void printTiesAndPorts() {
     PlanText text = new PlanText(out);
-    tied().forEach(service -> text.ties(service, node.hostname()));
+    services.values().forEach(text::conversion);
+    text.ties(tied(), stack, node.id());
     services.values().forEach(text::ports);
   }
 
   public void prepare() {
     printTiesAndPorts();
     tied().forEach(binds::createMissing);
-    if (!tied().isEmpty()) {
+    if (tied().stream().anyMatch(one -> node.id().equals(one.tiedTo) && !one.needs().isEmpty())) {
       node.addLabel();
+    }
+    for (PlannedService service : services.values()) {
+      if (service.kept != null) {
+        service.kept.labelNode(service, stack);
+      }
+    }
+    if (stack.services().isEmpty()) {
+      new PlanText(out).commands(stack.name());
     }
     networks
         .missing()
@@ -343,6 +365,6 @@ public final class ComposePlan {
 
   /** Whether a plan has made this service. */
   public static boolean hasMade(Services.ServiceSpec spec) {
-    return spec.labels() != null && spec.labels().containsKey(ProjectNode.SERVICE_LABEL);
+    return spec.labels() != null && spec.labels().containsKey(ComposeLabels.NODE);
   }
 }

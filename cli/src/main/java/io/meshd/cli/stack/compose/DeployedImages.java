@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -66,7 +67,7 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
    */
   boolean mustNotRestart(JsonNode service) {
     return services.stream().anyMatch(one -> one.path("ID").equals(service.path("ID")))
-        && !service.at("/Spec/Labels").has("meshd.compose.life-cycle")
+        && !service.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE)
         && choice(service) == choice(services.getFirst())
         && stack.tasks(service).stream().anyMatch(task -> task.is(TaskState.RUNNING));
   }

@@ -1,7 +1,8 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.meshd.api.Paths;
+import io.meshd.api.NodeContainer;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -18,51 +19,37 @@ record ExistingData(
     ExistingStack stack, ComposeProject project, List<PlannedService> services, PlanReport report) {
   private static final String PROJECT = "com.docker.compose.project";
 
-  /**
-   * Only Compose's containers have this label. Others can inherit the project's from their image.
-   */
-  private static final String CONTAINER = "com.docker.compose.config-hash";
-
   /** Refuses even stopped containers, because a reboot can start them. */
-  void refuseContainers() {
+  void refuseContainers(String nodeId) {
     Set<String> sources = sources("volume");
     sources.addAll(sources("bind"));
     String defaultName = stack.services().isEmpty() ? project.defaultName() : stack.name();
-    for (JsonNode container :
-        stack.fromEngine(ExistingStack.withLabel(Paths.CONTAINERS + "/json?all=1", CONTAINER))) {
-      JsonNode labels = container.path("Labels");
-      String name = labels.path(PROJECT).asText();
-      boolean sameDirectory =
-          labels.path(PROJECT + ".working_dir").asText().equals(project.directory().toString());
+    for (NodeContainer container : stack.containers(nodeId).orElse(List.of())) {
+      String name = container.project();
+      boolean sameDirectory = project.directory().toString().equals(container.directory());
       boolean sharesData =
-          container
-              .path("Mounts")
-              .valueStream()
-              .anyMatch(
-                  mount ->
-                      mount.path("RW").asBoolean()
-                          && (sources.contains(mount.path("Name").asText())
-                              || sources.contains(mount.path("Source").asText())));
-      if (name.equals(stack.name())
-          || (sameDirectory && (sharesData || name.equals(defaultName)))) {
+          container.mounts().stream()
+              .anyMatch(mount -> mount.writable() && sources.contains(mount.source()));
+      if (stack.name().equals(name)
+          || (sameDirectory && (sharesData || defaultName.equals(name)))) {
         report.refuse(
-            "containers of the Compose project %s exist on this node: remove them with `docker compose down`, without --volumes (`docker compose -p %s ps -a` lists them)"
-                .formatted(name, name));
+            "containers of the Compose project %s exist on %s: remove them with `docker compose down`, without --volumes (`docker compose -p %s ps -a` lists them)"
+                .formatted(
+                    name,
+                    nodeId.equals(stack.calledNode()) ? "this node" : stack.hostname(nodeId),
+                    name));
         nameAnonymousVolumes(container);
       }
     }
   }
 
   /** Once the container is gone, nothing says whose they were. */
-  private void nameAnonymousVolumes(JsonNode container) {
-    for (JsonNode mount : container.path("Mounts")) {
-      if (mount.path("Name").asText().matches("\\p{XDigit}{64}")) {
+  private void nameAnonymousVolumes(NodeContainer container) {
+    for (NodeContainer.Mounted mount : container.mounts()) {
+      if (ComposeLabels.isAnonymous(mount.source())) {
         report.warn(
             "the data in %s of service %s will stay behind in the anonymous volume %s; to keep it, mount that as an external volume"
-                .formatted(
-                    mount.path("Destination").asText(),
-                    container.path("Labels").path("com.docker.compose.service").asText(),
-                    mount.path("Name").asText()));
+                .formatted(mount.target(), container.projectService(), mount.source()));
       }
     }
   }
@@ -88,7 +75,7 @@ record ExistingData(
       if (volume.get("external").flag(false)
           && !projects.containsKey(name)
           && services.stream()
-              .filter(PlannedService::isTied)
+              .filter(one -> stack.calledNode().equals(one.tiedTo))
               .flatMap(one -> PlannedService.sources(one.spec, "volume"))
               .anyMatch(name::equals)) {
         volume.refuse("the external volume %s does not exist on this node".formatted(name));
@@ -98,7 +85,7 @@ record ExistingData(
       checkTakeover(projects);
     }
     for (PlannedService service : services) {
-      if (!service.isTied()) {
+      if (service.hasOwnPlacement()) {
         PlannedService.written(service.spec)
             .filter(
                 volume ->
@@ -112,18 +99,12 @@ record ExistingData(
   private void checkOwnPlacement(
       PlannedService service, String volume, Map<String, String> projects) {
     Setting placement = service.file.get("deploy").get("placement");
-    boolean choosesNode =
-        placement.get("constraints").texts().stream()
-            .anyMatch(one -> one.matches("\\s*node\\.(hostname|id|labels\\.[^=!]+)\\s*==.*"));
     boolean takeover =
         service.deployed.isMissingNode() && stack.name().equals(projects.get(volume));
     String text =
         "the data of volume %s is on this node, and stays behind if a task runs elsewhere"
             .formatted(volume);
-    if (takeover
-        && !choosesNode
-        && !PlannedService.mode(service.spec).startsWith("Global")
-        && stack.info().at("/Swarm/Nodes").asInt() > 1) {
+    if (takeover && service.mayMove(stack)) {
       placement.refuse(
           text + ": add the constraint node.hostname == " + stack.info().path("Name").asText());
     } else if (!service

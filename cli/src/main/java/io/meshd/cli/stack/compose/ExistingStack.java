@@ -3,15 +3,22 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.NodeContainer;
+import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.LabelKeys;
+import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
+import io.meshd.cli.http.VersionedChange;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -19,10 +26,72 @@ import java.util.TreeMap;
  *
  * @param info the response to {@code GET /info} of the manager that meshctl calls
  * @param services the stack's, by name
+ * @param nodes by ID
  */
-record ExistingStack(ApiClient api, String name, JsonNode info, Map<String, JsonNode> services) {
+record ExistingStack(
+    ApiClient api,
+    String name,
+    JsonNode info,
+    Map<String, JsonNode> services,
+    Map<String, Nodes.Node> nodes) {
   static ExistingStack read(ApiClient api, String name) {
-    return new ExistingStack(api, name, api.getTree(Paths.INFO), servicesOf(api, name));
+    JsonNode info = api.getTree(Paths.INFO);
+    Map<String, JsonNode> services = servicesOf(api, name);
+    Map<String, Nodes.Node> nodes = new TreeMap<>();
+    api.list(Paths.NODES, List.of(), Nodes.Node[].class)
+        .forEach(node -> nodes.put(node.id(), node));
+    return new ExistingStack(api, name, info, services, nodes);
+  }
+
+  /** The ID of the manager that meshctl calls. */
+  String calledNode() {
+    return info.at("/Swarm/NodeID").asText();
+  }
+
+  /** The ID itself for a node that was removed. */
+  String hostname(String nodeId) {
+    Nodes.Node node = nodes.get(nodeId);
+    return node == null ? nodeId : node.description().hostname();
+  }
+
+  static Map<String, String> labels(Nodes.Node node) {
+    return Objects.requireNonNullElse(node.spec().labels(), Map.of());
+  }
+
+  /** Sets a label of a node, unless it has that value. */
+  void labelNode(String nodeId, String key, String value) {
+    var _ =
+        VersionedChange.make(
+            () -> {
+              JsonNode node = api.getTree(Paths.NODES + "/" + nodeId);
+              ObjectNode labels = node.withObject("/Spec/Labels");
+              if (!labels.path(key).asText().equals(value)) {
+                labels.put(key, value);
+                api.call("POST", updatePath(Paths.NODES, node), node.path("Spec"));
+              }
+              return node;
+            });
+  }
+
+  /** A node's containers; empty if it cannot list them. */
+  Optional<List<NodeContainer>> containers(String nodeId) {
+    Nodes.Node node = nodes.get(nodeId);
+    try {
+      return node == null || !TaskWaits.isReady(node)
+          ? Optional.empty()
+          : Optional.of(
+              List.of(
+                  api.get(Paths.NODE_CONTAINERS.replace("{id}", nodeId), NodeContainer[].class)));
+    } catch (ApiFailure e) {
+      // meshd 0.7 lacks that route.
+      return e.notFound() && nodeId.equals(calledNode())
+          ? Optional.of(
+              fromEngine(Paths.CONTAINERS + "/json?all=1")
+                  .valueStream()
+                  .map(one -> NodeContainer.of(one, one.path("Labels").has(LabelKeys.TASK)))
+                  .toList())
+          : Optional.empty();
+    }
   }
 
   static Map<String, JsonNode> servicesOf(ApiClient api, String stack) {
@@ -49,12 +118,18 @@ record ExistingStack(ApiClient api, String name, JsonNode info, Map<String, Json
   }
 
   boolean hasLiveTask(JsonNode service) {
+    return !liveTasks(service).isEmpty();
+  }
+
+  /** Those that have not ended, and are not to end. */
+  List<Tasks.Task> liveTasks(JsonNode service) {
     return tasks(service).stream()
-        .anyMatch(
+        .filter(
             task ->
                 !task.status().hasEnded()
                     && !task.desires(TaskState.SHUTDOWN)
-                    && !task.desires(TaskState.REMOVE));
+                    && !task.desires(TaskState.REMOVE))
+        .toList();
   }
 
   /** A missing node if the manager's Engine lacks the object, or the manager has no Engine. */

@@ -2,6 +2,7 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.settings.ByteSize;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.api.settings.LabelKeys;
 import java.util.List;
@@ -113,12 +114,8 @@ record MountSettings(
     }
   }
 
-  /**
-   * Users' data is stored under this name, so it must never change. The hash tells /a/b from /a-b.
-   */
-  private static String anonymousName(PlannedService service, String target) {
-    return "%s%s-%08x.%s"
-        .formatted(service.name, target.replaceAll("\\W+", "-"), target.hashCode(), PER_REPLICA);
+  static String anonymousName(PlannedService service, String target) {
+    return ComposeLabels.volumeName(service.name, target, PER_REPLICA);
   }
 
   private static void copyLiterally(Setting map, ObjectNode target, String field) {

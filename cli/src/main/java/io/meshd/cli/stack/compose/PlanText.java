@@ -62,10 +62,48 @@ record PlanText(PrintStream out) {
     }
   }
 
-  void ties(PlannedService service, String node) {
+  /** Says where the tied services run, and why. */
+  void ties(List<PlannedService> tied, ExistingStack stack, String projectNode) {
+    List<String> plain = new ArrayList<>();
+    for (PlannedService service : tied) {
+      String node = stack.hostname(String.valueOf(service.tiedTo));
+      if (!projectNode.equals(service.tiedTo)) {
+        out.println(
+            "Service %s stays on %s, where it ran when it was converted"
+                .formatted(service.name, node));
+      } else if (service.needs().isEmpty()) {
+        plain.add(service.name);
+      } else {
+        out.println(
+            "Service %s is tied to %s by %s"
+                .formatted(service.name, node, String.join(", ", service.needs())));
+      }
+    }
+    if (!plain.isEmpty()) {
+      out.println(
+          "Services on %s, as under Compose: %s. To spread one, give it several replicas or a deploy.placement"
+              .formatted(stack.hostname(projectNode), String.join(", ", plain)));
+    }
+  }
+
+  void conversion(PlannedService service) {
+    KeptTask kept = service.kept;
+    if (kept != null && service.convertedTask != null) {
+      out.println(
+          "Service %s restarts for its conversion, and keeps its node, hostname and image%s"
+              .formatted(
+                  service.name,
+                  kept.volumes().isEmpty()
+                      ? ""
+                      : ", and its data in " + String.join(", ", kept.volumes().keySet())));
+    }
+  }
+
+  /** For a new stack, whose user may have come from Compose. */
+  void commands(String stack) {
     out.println(
-        "Service %s is tied to %s by %s"
-            .formatted(service.name, node, String.join(", ", service.localNeeds)));
+        "From now on use `meshctl exec %1$s_SERVICE`, `meshctl service logs %1$s_SERVICE` and `meshctl stack rm %1$s`. `docker compose up` and `run` would start second copies on the same data, and `down` stops nothing"
+            .formatted(stack));
   }
 
   void ports(PlannedService service) {

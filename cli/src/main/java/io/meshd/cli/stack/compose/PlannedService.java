@@ -4,11 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A service of the project, and the spec that the steps of {@link ComposePlan} fill in. */
 final class PlannedService {
@@ -28,6 +31,21 @@ final class PlannedService {
 
   /** What it uses of one node, such as "volume shop_data". */
   final Set<String> localNeeds = new LinkedHashSet<>();
+
+  /** The VOLUMEs of its image for which the deploy has added a mount. */
+  final Set<String> imageVolumes = new TreeSet<>();
+
+  /** Whether it has Compose's life cycle; {@link LifeCycle} decides that. */
+  boolean likeCompose;
+
+  /** What it keeps of the task that ran when it was converted; null if there was none. */
+  @Nullable KeptTask kept;
+
+  /** The ID of that task, if this deploy converts it. */
+  @Nullable String convertedTask;
+
+  /** The ID of the only node on which it may run; null if it has none, or its own placement. */
+  @Nullable String tiedTo;
 
   /** Whether another service waits for its completion, which makes it a job. */
   boolean mustComplete;
@@ -52,10 +70,56 @@ final class PlannedService {
   }
 
   boolean isTied() {
-    Setting deploy = file.get("deploy");
-    return !localNeeds.isEmpty()
-        && !deploy.get("placement").isSet()
-        && !deploy.get("mode").text().startsWith("global");
+    return tiedTo != null;
+  }
+
+  boolean hasOwnPlacement() {
+    return file.get("deploy").get("placement").isSet() || isGlobal();
+  }
+
+  /** Whether its own placement names no node, and the cluster has several. */
+  boolean mayMove(ExistingStack stack) {
+    return hasOwnPlacement()
+        && !isGlobal()
+        && stack.nodes().size() > 1
+        && file.get("deploy").get("placement").get("constraints").texts().stream()
+            .noneMatch(one -> one.matches("\\s*node\\.(hostname|id|labels\\.[^=!]+)\\s*==.*"));
+  }
+
+  /** Whether this deploy gives Compose's life cycle to a service that had Swarm's. */
+  boolean isConverted() {
+    return likeCompose
+        && !deployed.isMissingNode()
+        && !deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
+  }
+
+  boolean isGlobal() {
+    return mode(spec).startsWith("Global");
+  }
+
+  /** Whether it has Compose's life cycle, and never more than one task at a time. */
+  boolean isPlain() {
+    return likeCompose && !isGlobal() && replicas() <= 1 && !startsFirst();
+  }
+
+  long replicas() {
+    return spec.path("Mode").findPath(isJob() ? "TotalCompletions" : "Replicas").asLong(1);
+  }
+
+  private boolean startsFirst() {
+    return Stream.of("/UpdateConfig/Order", "/RollbackConfig/Order")
+        .anyMatch(field -> spec.at(field).asText().equals("start-first"));
+  }
+
+  ObjectNode containerLabels() {
+    return container.withObject("/Labels");
+  }
+
+  /** The volumes and paths that it uses of one node, for messages. */
+  List<String> needs() {
+    return Stream.concat(
+            localNeeds.stream(), imageVolumes.stream().map(path -> "its image's volume at " + path))
+        .toList();
   }
 
   boolean isJob() {

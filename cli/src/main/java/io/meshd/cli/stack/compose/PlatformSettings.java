@@ -3,7 +3,6 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Nodes;
-import io.meshd.api.Paths;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +29,7 @@ final class PlatformSettings {
   PlatformSettings(ManagerImages manager, String projectNode) {
     this.manager = manager;
     this.projectNode = projectNode;
-    nodes = manager.stack().api().list(Paths.NODES, List.of(), Nodes.Node[].class);
+    nodes = List.copyOf(manager.stack().nodes().values());
   }
 
   void translate(PlannedService service, ImageVersion version, ImageChoice choice) {

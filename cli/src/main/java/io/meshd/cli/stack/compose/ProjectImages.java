@@ -3,7 +3,7 @@ package io.meshd.cli.stack.compose;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
-import java.nio.file.Path;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -175,7 +175,6 @@ final class ProjectImages {
       service.localNeeds.add(
           "the node's copy of " + (image.isSet() ? image.text() : name(service)));
     }
-    warnOfVolumes(service);
     choice.warnOfOtherVersions(version);
   }
 
@@ -242,29 +241,8 @@ final class ProjectImages {
                 image
                     .at("/Config/Volumes")
                     .propertyStream()
-                    .map(volume -> normalized(volume.getKey()))
+                    .map(volume -> ComposeLabels.target(volume.getKey()))
                     .collect(Collectors.toCollection(TreeSet::new)));
-  }
-
-  private static String normalized(String path) {
-    return Path.of("/", path).normalize().toString();
-  }
-
-  private void warnOfVolumes(PlannedService service) {
-    List<String> covered =
-        service
-            .container
-            .path("Mounts")
-            .valueStream()
-            .map(mount -> normalized(mount.path("Target").asText()))
-            .toList();
-    for (String volume : volumes(service).orElse(Set.of())) {
-      if (!covered.contains(volume) && !service.isJob()) {
-        service.file.warn(
-            "each new task starts with an empty %1$s, a VOLUME of its image; to keep that data, add %1$s to its volumes"
-                .formatted(volume));
-      }
-    }
   }
 
   /**

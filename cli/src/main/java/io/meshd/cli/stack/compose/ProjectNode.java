@@ -6,41 +6,38 @@ import io.meshd.api.Availability;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
-import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.TaskWaits;
-import io.meshd.cli.http.VersionedChange;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The node that takes the place of Compose's machine. A label of each service names it. Once a
- * service is tied to it, the node gets a label too, which like the volumes outlasts {@code stack
- * rm}, and which the user can move.
+ * service needs something there, the node gets a label too, which like the volumes outlasts {@code
+ * stack rm}, and which the user can move.
  */
 final class ProjectNode {
-  static final String SERVICE_LABEL = "meshd.compose.node";
-
   private final ExistingStack stack;
   private final PlanReport report;
   private final String label;
-  private final Map<String, Nodes.Node> nodes = new HashMap<>();
   private final String id;
+
+  /**
+   * False for a node that runs no tasks and has nothing of the project, such as a drained manager.
+   */
+  private final boolean takesPlainServices;
 
   ProjectNode(ExistingStack stack, PlanReport report) {
     this.stack = stack;
     this.report = report;
     this.label = "meshd.compose.project." + stack.name();
-    stack
-        .api()
-        .list(Paths.NODES, List.of(), Nodes.Node[].class)
-        .forEach(node -> nodes.put(node.id(), node));
     List<String> labeled =
-        nodes.values().stream()
-            .filter(node -> node.spec().labels() != null && node.spec().labels().containsKey(label))
+        stack.nodes().values().stream()
+            .filter(node -> ExistingStack.labels(node).containsKey(label))
             .map(Nodes.Node::id)
             .toList();
     if (labeled.size() > 1) {
@@ -48,55 +45,125 @@ final class ProjectNode {
           "only the node with the project's data may have the label %s, but these have it: %s"
               .formatted(
                   label,
-                  String.join(", ", labeled.stream().map(this::hostname).sorted().toList())));
+                  String.join(", ", labeled.stream().map(stack::hostname).sorted().toList())));
     }
     Stream<String> recorded =
         stack.services().values().stream()
-            .map(one -> one.at("/Spec/Labels").path(SERVICE_LABEL).asText())
+            .map(one -> one.at("/Spec/Labels").path(ComposeLabels.NODE).asText())
             .filter(node -> !node.isEmpty());
-    this.id =
-        Stream.concat(labeled.stream(), recorded)
-            .findFirst()
-            .orElse(stack.info().at("/Swarm/NodeID").asText());
-  }
-
-  /** Whether meshctl calls this node, and so sees its Engine. */
-  boolean isCalled() {
-    return id.equals(stack.info().at("/Swarm/NodeID").asText());
+    this.id = Stream.concat(labeled.stream(), recorded).findFirst().orElse(stack.calledNode());
+    Nodes.Node node = stack.nodes().get(id);
+    takesPlainServices =
+        !labeled.isEmpty()
+            || stack.services().values().stream().anyMatch(one -> wasTied(one, id))
+            || (node != null && obstacle(node) == null);
   }
 
   String id() {
     return id;
   }
 
-  String hostname() {
-    return hostname(id);
+  /** Whether meshctl calls this node, and so sees its Engine. */
+  boolean isCalled() {
+    return id.equals(stack.calledNode());
   }
 
-  private String hostname(String nodeId) {
-    Nodes.Node node = nodes.get(nodeId);
-    return node == null ? nodeId : node.description().hostname();
+  String hostname() {
+    return stack.hostname(id);
+  }
+
+  private static String constraint(String nodeId) {
+    return "node.id == " + nodeId;
+  }
+
+  private static boolean wasTied(JsonNode deployed, String nodeId) {
+    return deployed
+        .at("/Spec/TaskTemplate/Placement/Constraints/0")
+        .asText()
+        .equals(constraint(nodeId));
   }
 
   void place(PlannedService service) {
-    service.labels().put(SERVICE_LABEL, id);
-    if (!service.isTied()) {
-      if (!service.localNeeds.isEmpty()) {
-        service.file.warn(
-            "has its own placement, so it uses these on whichever node it runs: "
-                + String.join(", ", service.localNeeds));
-      }
-      return;
+    service.labels().put(ComposeLabels.NODE, id);
+    KeptTask kept = service.kept;
+    if (service.hasOwnPlacement()) {
+      keepOwnPlacement(service);
+    } else if (kept != null
+        && !kept.nodeId().equals(id)
+        && (kept.holdsData(service)
+            || service.convertedTask != null
+            || (service.isPlain()
+                && service.localNeeds.isEmpty()
+                && stack.nodes().containsKey(kept.nodeId())))) {
+      stayOn(service, kept.nodeId());
+    } else if (!service.localNeeds.isEmpty()
+        || (kept != null && service.isPlain())
+        || (takesPlainServices && (service.isPlain() || !service.imageVolumes.isEmpty()))) {
+      tieToProjectNode(service);
+    } else if (service.isPlain()) {
+      report.warn(
+          "the project's node %s runs no tasks, so its services are spread over the other nodes, unlike under Compose"
+              .formatted(hostname()));
     }
-    service.task.withArray("/Placement/Constraints").add("node.id == " + id);
-    Nodes.Node node = nodes.get(id);
+  }
+
+  private static void keepOwnPlacement(PlannedService service) {
+    if (!service.localNeeds.isEmpty()) {
+      service.file.warn(
+          "has its own placement, so it uses these on whichever node it runs: "
+              + String.join(", ", service.needs()));
+    }
+    // Later the scheduler keeps it with its volumes, of which it knows nothing yet.
+    if (service.kept != null
+        && (service.convertedTask != null
+            || (service.deployed.isMissingNode() && service.kept.holdsData(service)))) {
+      service.task.withArray("/Placement/Constraints").add(constraint(service.kept.nodeId()));
+    }
+  }
+
+  /** For a service whose task ran on another node when it was converted. */
+  private void stayOn(PlannedService service, String nodeId) {
+    Nodes.Node node = tie(service, nodeId);
+    if (node == null) {
+      service.file.refuse(
+          "the node %s with its data was removed: run `meshctl service rm %s` to start without that data"
+              .formatted(nodeId, service.name));
+    } else if (obstacle(node) != null) {
+      service.file.refuse("its node %s %s".formatted(stack.hostname(nodeId), obstacle(node)));
+    } else if (service.localNeeds.stream().anyMatch(need -> !need.startsWith("volume at "))) {
+      service.file.refuse(
+          "it stays on %1$s since its conversion, but now needs %2$s of the project's node %3$s: to use those of %1$s, add the constraint node.hostname == %1$s"
+              .formatted(
+                  stack.hostname(nodeId), String.join(", ", service.localNeeds), hostname()));
+    }
+  }
+
+  /** Returns the node, or null if it was removed. */
+  private Nodes.@Nullable Node tie(PlannedService service, String nodeId) {
+    service.tiedTo = nodeId;
+    service.task.withArray("/Placement/Constraints").add(constraint(nodeId));
+    if (service.isPlain()) {
+      // They choose among nodes, and would only keep it from starting. Compose ignores them too.
+      if (service.task.at("/Resources/Reservations") instanceof ObjectNode reserved) {
+        reserved.remove(List.of("NanoCPUs", "MemoryBytes"));
+      }
+    }
+    return stack.nodes().get(nodeId);
+  }
+
+  private void tieToProjectNode(PlannedService service) {
+    Nodes.Node node = tie(service, id);
     if (node == null) {
       report.refuse(
           "the project's node %s was removed: put its data on another node, and run `meshctl node update --label-add %s=data NODE`"
               .formatted(id, label));
       return;
     }
-    requireUsable(node);
+    if (obstacle(node) != null) {
+      report.refuse(
+          "the project's node %s, which its tied services need, %s"
+              .formatted(hostname(), obstacle(node)));
+    }
     if (!isCalled() && stack.services().isEmpty()) {
       checkUnseenEngine(node);
     }
@@ -129,17 +196,18 @@ final class ProjectNode {
     }
   }
 
-  /** An update would stop tasks there whose replacements cannot start. */
-  private void requireUsable(Nodes.Node node) {
+  /** Why the node can start no task, or null. An update would stop those that it has. */
+  private static @Nullable String obstacle(Nodes.Node node) {
     Map<String, String> engine = node.description().engine().labels();
-    String subject = "the project's node %s, which its tied services need, ".formatted(hostname());
     if (!TaskWaits.isReady(node)) {
-      report.refuse(subject + "is " + node.status().state());
-    } else if (!node.spec().is(Availability.ACTIVE)) {
-      report.refuse(subject + "has the availability " + node.spec().availability());
-    } else if (engine == null || !engine.containsKey("meshd.docker-api")) {
-      report.refuse(subject + "has no running Docker Engine");
+      return "is " + node.status().state();
     }
+    if (!node.spec().is(Availability.ACTIVE)) {
+      return "has the availability " + node.spec().availability();
+    }
+    return engine == null || !engine.containsKey("meshd.docker-api")
+        ? "has no running Docker Engine"
+        : null;
   }
 
   /** After {@code stack rm}, Compose may run the project there again. */
@@ -174,14 +242,17 @@ final class ProjectNode {
    */
   private void requireNoMove(PlannedService service) {
     JsonNode old = service.deployed.path("Spec");
-    String tie = "node.id == " + old.path("Labels").path(SERVICE_LABEL).asText();
-    boolean wasTied = old.at("/TaskTemplate/Placement/Constraints/0").asText().equals(tie);
+    boolean wasTied =
+        wasTied(service.deployed, old.path("Labels").path(ComposeLabels.NODE).asText());
     List<String> holders = new ArrayList<>();
     service.deployed.at("/LocalVolumes/Nodes").forEach(node -> holders.add(node.asText()));
-    if (PlannedService.mounts(old, "bind").anyMatch(mount -> !mount.path("ReadOnly").asBoolean())) {
+    // The spec names neither the nodes of bind mounts nor the volumes that a node has added.
+    if (PlannedService.mounts(old, "bind").anyMatch(mount -> !mount.path("ReadOnly").asBoolean())
+        || (!service.imageVolumes.isEmpty()
+            && old.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES))) {
       stack.tasks(service.deployed).stream()
           .filter(task -> task.is(TaskState.RUNNING))
-          .forEach(task -> holders.add(hostname("" + task.nodeId())));
+          .forEach(task -> holders.add(stack.hostname("" + task.nodeId())));
     }
     holders.stream()
         .filter(node -> !wasTied && !node.equals(hostname()))
@@ -193,18 +264,9 @@ final class ProjectNode {
   }
 
   void addLabel() {
-    var _ =
-        VersionedChange.make(
-            () -> {
-              JsonNode node = stack.api().getTree(Paths.NODES + "/" + id);
-              ObjectNode labels = node.withObject("/Spec/Labels");
-              if (!labels.has(label)) {
-                labels.put(label, "data");
-                stack
-                    .api()
-                    .call("POST", ExistingStack.updatePath(Paths.NODES, node), node.path("Spec"));
-              }
-              return node;
-            });
+    Nodes.Node node = stack.nodes().get(id);
+    if (node != null && !ExistingStack.labels(node).containsKey(label)) {
+      stack.labelNode(id, label, "data");
+    }
   }
 }

@@ -125,17 +125,35 @@ final class ProjectPayloads {
               .getBytes(StandardCharsets.UTF_8),
           existing);
     }
-    use.get("uid").copyTo(file, "UID");
-    use.get("gid").copyTo(file, "GID");
-    if (use.get("mode").isSet()) {
-      file.put("Mode", use.get("mode").fileMode());
-    }
+    setPermissions(service, use, file, source.get("file").isSet());
     ObjectNode reference = service.container.withArray("/" + field + "s").addObject();
     reference
         .put(field + "Name", name)
         .put(field + "ID", existing.path("ID").asText(noun + " " + name))
         .set("File", file);
     references.add(reference);
+  }
+
+  /**
+   * Compose ignores {@code uid}, {@code gid} and {@code mode} for a file, so they must not lock out
+   * a user who can read it there. If only root can, they can only admit others.
+   */
+  private static void setPermissions(
+      PlannedService service, Setting use, ObjectNode file, boolean isFile) {
+    ObjectNode asked = file.deepCopy();
+    use.get("uid").copyTo(asked, "UID");
+    use.get("gid").copyTo(asked, "GID");
+    if (use.get("mode").isSet()) {
+      asked.put("Mode", (int) use.get("mode").fileMode());
+    }
+    boolean onlyRoot =
+        file.path("UID").asText().equals("0") && (file.path("Mode").asInt() & 077) == 0;
+    if (!service.isPlain() || !isFile || onlyRoot) {
+      file.setAll(asked);
+    } else if (!asked.equals(file)) {
+      use.warn(
+          "as under Compose, it has the permissions of its file, and uid, gid and mode are ignored");
+    }
   }
 
   private static boolean fits(long size) {

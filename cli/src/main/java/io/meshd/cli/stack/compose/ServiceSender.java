@@ -5,12 +5,18 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.api.settings.ServiceSetting;
+import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.VersionedChange;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Creates or updates the services of a plan. */
 record ServiceSender(ExistingStack stack, ProjectImages images) {
@@ -72,6 +78,10 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
       post(Paths.SERVICES + "/create", service);
       return "Creating service " + service.name;
     }
+    if (service.isPlain() && !service.isJob() && service.isConverted()) {
+      convert(service, now);
+      return "Converting service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+    }
     if (service.isJob()
         && !differs(service, now)
         && stack.tasks(now).stream()
@@ -88,6 +98,31 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
         "ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
     post(ExistingStack.updatePath(Paths.SERVICES, now), service);
     return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+  }
+
+  private void convert(PlannedService service, JsonNode now) {
+    service.task.put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong());
+    if (!now.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE)) {
+      List<String> tasks =
+          stack.liveTasks(now).stream()
+              .filter(task -> task.nodeId() != null)
+              .map(Tasks.Task::id)
+              .toList();
+      if (!tasks.equals(Stream.ofNullable(service.convertedTask).toList())) {
+        throw new Failure(
+            "the task of %s has changed during the deploy: repeat the conversion"
+                .formatted(service.name));
+      }
+      post(ExistingStack.updatePath(Paths.SERVICES, now), service);
+    }
+    // Makes this spec the previous one too. A rollback to the old one would start without the data.
+    var _ =
+        VersionedChange.make(
+            () -> {
+              JsonNode sent = stack.api().getTree(Paths.SERVICES + "/" + now.path("ID").asText());
+              post(ExistingStack.updatePath(Paths.SERVICES, sent), service);
+              return sent;
+            });
   }
 
   /** The dry run has shown the response's warnings. */

@@ -18,6 +18,9 @@ public final class ComposeLabels {
   /** On a service with Compose's life cycle. Those that 0.7 deployed lack it, and have Swarm's. */
   public static final String LIFE_CYCLE = "meshd.compose.life-cycle";
 
+  /** On every service of a project: the directory from which it was last deployed. */
+  public static final String DIRECTORY = "meshd.compose.directory";
+
   /** On the containers of a plain service: their health check only reports. */
   public static final String PLAIN = "meshd.compose.plain";
 

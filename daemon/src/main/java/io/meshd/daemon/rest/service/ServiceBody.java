@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Services;
-import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
@@ -23,7 +22,6 @@ import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.template.TemplateFailure;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +74,7 @@ final class ServiceBody {
     SpecGate.addedLabels(spec, old)
         .forEach(label -> ClusterAccess.requireManagersKnow(state, label));
     SocketLabelCheck.check(spec, old);
-    requireOneTaskForName(spec);
+    ComposeCheck.check(spec, old);
     if (old == null || !EngineFeature.RESTRICTED_EGRESS.isUsedBy(old.taskTemplate())) {
       requireEngineForEgress(spec, state);
     }
@@ -96,26 +94,6 @@ final class ServiceBody {
       throw ClusterAccess.error(e);
     } catch (IllegalArgumentException e) {
       throw ClusterAccess.refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
-    }
-  }
-
-  /** A second task on the node would wait for the name for ever. */
-  private static void requireOneTaskForName(Services.ServiceSpec spec) {
-    String name = ComposeLabels.containerName(spec.taskTemplate());
-    Services.UpdateConfig rollback = spec.rollbackConfig();
-    Services.ReplicatedJob job = spec.mode() == null ? null : spec.mode().replicatedJob();
-    boolean several =
-        job == null
-            ? ServiceSpecs.replicas(spec) > 1
-            : Objects.requireNonNullElse(job.maxConcurrent(), 1L) > 1;
-    if (name != null
-        && (several
-            || ServiceSpecs.startsFirst(spec)
-            || (rollback != null && rollback.startsFirst()))) {
-      throw ClusterAccess.refused(
-          Outcome.Reason.INVALID_ARGUMENT,
-          "only one task at a time can have the container name %s: for several replicas or start-first, change the project's file and deploy it"
-              .formatted(name));
     }
   }
 

@@ -556,7 +556,9 @@ final class ContainerTask extends ManagedTask {
                   : "started";
         };
     if (stored().stopRequested()) {
-      change(stored().ended(Phase.SHUTDOWN, "shutdown", null, code));
+      // After a rollback nothing else says why the update has failed.
+      String reason = TaskHealth.UNHEALTHY.matches(stored().health()) ? "was unhealthy" : null;
+      change(stored().ended(Phase.SHUTDOWN, "shutdown", reason, code));
     } else if (file.interrupted()) {
       change(stored().ended(Phase.FAILED, "started", INTERRUPTED, code));
     } else {

@@ -152,7 +152,14 @@ final class ScriptedNodes {
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
       case REJECTED -> new TaskRecord.Status(state, at, message, "No such image", null, null);
-      default -> new TaskRecord.Status(state, at, message, null, null, null);
+      default ->
+          new TaskRecord.Status(
+              state,
+              at,
+              message,
+              task.status().reports(TaskHealth.UNHEALTHY) ? "was unhealthy" : null,
+              null,
+              null);
     };
   }
 

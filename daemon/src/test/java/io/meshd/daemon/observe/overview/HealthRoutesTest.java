@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
+import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
@@ -95,6 +96,22 @@ class HealthRoutesTest {
     cluster.report(TaskState.RUNNING, "t2");
     assertEquals(200, status("/healthz/web?local=1"));
     assertEquals(404, status("/healthz/other"));
+  }
+
+  @Test
+  void taskWhoseHealthCheckOnlyReportsCountsWhileItIsHealthy() throws Exception {
+    cluster.engines();
+    cluster.tasks("web", "n2", "t1");
+    for (TaskHealth health :
+        List.of(TaskHealth.STARTING, TaskHealth.HEALTHY, TaskHealth.UNHEALTHY)) {
+      TaskRecord.Status running =
+          new TaskRecord.Status(TaskState.RUNNING, TestCluster.AT, "started", null, 17, null);
+      cluster.done(
+          new Command.ReportTasks(
+              TestCluster.AT,
+              List.of(new Command.Report("t1", running.withHealth(health.word())))));
+      assertEquals(health == TaskHealth.HEALTHY ? 200 : 503, status("/healthz/web"), health.word());
+    }
   }
 
   /** A node is disconnected while it restarts meshd; its tasks go on. */

@@ -1,0 +1,48 @@
+package io.meshd.daemon.rest.service;
+
+import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.ServiceSpecs;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses the changes by which a service of a Compose project would lose its data or its name. */
+final class ComposeCheck {
+  private ComposeCheck() {}
+
+  /** {@code old}: the stored spec; null for a new service. */
+  static void check(Services.ServiceSpec spec, Services.@Nullable ServiceSpec old) {
+    requireOneTaskForName(spec);
+    if (old != null
+        && old.labels() != null
+        && old.labels().containsKey(ComposeLabels.LIFE_CYCLE)
+        && ComposeLabels.needsConversion(spec)) {
+      throw ClusterAccess.refused(
+          Outcome.Reason.INVALID_ARGUMENT,
+          "service %s would lose Compose's life cycle, and with it the data in its image's volumes: deploy it with a newer meshctl than 0.7"
+              .formatted(old.name()));
+    }
+  }
+
+  /** A second task on the node would wait for the name for ever. */
+  private static void requireOneTaskForName(Services.ServiceSpec spec) {
+    String name = ComposeLabels.containerName(spec.taskTemplate());
+    Services.UpdateConfig rollback = spec.rollbackConfig();
+    Services.ReplicatedJob job = spec.mode() == null ? null : spec.mode().replicatedJob();
+    boolean several =
+        job == null
+            ? ServiceSpecs.replicas(spec) > 1
+            : Objects.requireNonNullElse(job.maxConcurrent(), 1L) > 1;
+    if (name != null
+        && (several
+            || ServiceSpecs.startsFirst(spec)
+            || (rollback != null && rollback.startsFirst()))) {
+      throw ClusterAccess.refused(
+          Outcome.Reason.INVALID_ARGUMENT,
+          "only one task at a time can have the container name %s: for several replicas or start-first, change the project's file and deploy it"
+              .formatted(name));
+    }
+  }
+}

@@ -1,0 +1,365 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.hash.Hashing;
+import io.meshd.api.NodeContainer;
+import io.meshd.api.Paths;
+import io.meshd.api.TaskState;
+import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.format.Command;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * What the services of a Compose project keep, and how a project of 0.7 is converted. {@code
+ * ComposeOracleTest} compares the result with the real Compose.
+ */
+class ComposeLifeCycleTest extends MeshctlOnSimulation {
+  private static final String SLOW = "command: [unhealthy=30s, start=100s]";
+  private static final String BIND =
+      "volumes: [{type: bind, source: '%s', target: /data, bind: {create_host_path: true}}]";
+
+  /** The VOLUMEs of the image, of which each task's container has those that it does not mount. */
+  private final List<String> imageVolumes = new CopyOnWriteArrayList<>();
+
+  private final List<NodeContainer> otherContainers = new CopyOnWriteArrayList<>();
+
+  @BeforeEach
+  void listContainers() {
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            Paths.NODE_CONTAINERS,
+            exchange ->
+                exchange.respond(
+                    200,
+                    Stream.concat(
+                            otherContainers.stream(),
+                            simulation
+                                .tasks(task -> task.nodeId().equals(exchange.param("id")))
+                                .stream()
+                                .map(this::container))
+                        .toList()));
+  }
+
+  private NodeContainer container(TaskRecord task) {
+    return new NodeContainer(
+        task.id(),
+        task.name(),
+        task.serviceName(),
+        null,
+        null,
+        null,
+        imageVolumes.stream()
+            .map(target -> new NodeContainer.Mounted(anonymous(task.id()), target, true))
+            .toList());
+  }
+
+  private static String anonymous(String taskId) {
+    return Hashing.sha256().hashUnencodedChars(taskId).toString();
+  }
+
+  private MeshctlResult compose(String services, String... flags) {
+    return composeAs("s", services, flags);
+  }
+
+  private MeshctlResult composeAs(String stack, String services, String... flags) {
+    return run(
+        "stack deploy --compose %s %s".formatted(String.join(" ", flags), stack),
+        new ResolvedProject(services, "{}"));
+  }
+
+  private JsonNode spec(String service) {
+    return assertDoesNotThrow(() -> get("/services/" + service)).path("Spec");
+  }
+
+  private String hostname(String service) {
+    return spec(service).at("/TaskTemplate/ContainerSpec/Hostname").asText();
+  }
+
+  private String volume(String service) {
+    return spec(service).at("/TaskTemplate/ContainerSpec/Mounts/0/Source").asText();
+  }
+
+  /** Deploys while the project's node host3 runs 0.7, with the first task on host2. */
+  private void givenOldProject(String services) {
+    meshctl("node update --availability pause host1");
+    describeNode(3, "meshd.log-format", "15");
+    meshctl("node update --label-add meshd.compose.project.s=data host3");
+    MeshctlResult result = compose(services);
+    result.orFail();
+    assertTrue(result.err().contains("upgrade meshd on host3"), result::toString);
+    meshctl("node update --label-rm meshd.compose.project.s host3");
+    describeNode(3, "meshd.log-format", "" + CommandFormat.CURRENT);
+    meshctl("node update --availability active host1");
+  }
+
+  @Test
+  void onlyPlainServicesWithoutPlacementRunOnTheProjectsNode() {
+    compose(
+            """
+        a: {}
+        b: {}
+        many: {scale: 3}
+        rolling: {deploy: {update_config: {order: start-first}}}
+        placed: {deploy: {placement: {constraints: [node.hostname==host3]}}}
+        """)
+        .assertPrints(
+            "Services on host1, as under Compose: s_a, s_b. To spread one",
+            "meshctl exec s_SERVICE");
+    assertEquals(
+        List.of("1/0/0", "1/0/0", "1/1/1", "0/0/1"),
+        Stream.of("s_a", "s_b", "s_many", "s_placed").map(this::spread).toList());
+    assertTrue(spec("s_rolling").findPath("Constraints").isEmpty());
+    assertEquals(
+        List.of("", "", "915df51293ae"),
+        Stream.of("s_many", "s_rolling", "s_a").map(this::hostname).toList());
+    assertEquals(12, hostname("s_placed").length());
+  }
+
+  @Test
+  void managerWithoutTasksSpreadsAProjectWithoutLocalNeeds() {
+    meshctl("node update --availability drain host1");
+    MeshctlResult result = compose("web: {}");
+    result.orFail();
+    assertTrue(result.err().contains("host1 runs no tasks"), result::toString);
+    assertEquals(1, running("s_web").size());
+    compose("db: {volumes: [{type: volume, source: data, target: /data}]}")
+        .assertFails("availability drain");
+  }
+
+  @Test
+  void drainOfTheProjectsNodeDoesNotScatterItsServices() {
+    compose("web: {}").orFail();
+    meshctl("node update --availability drain host1");
+    compose("web: {}").assertFails("availability drain");
+  }
+
+  @Test
+  void unhealthyTaskFailsTheDeployButFinishesItsStart() {
+    String project =
+        "{db: {%s}, web: {depends_on: {db: {condition: service_healthy}}}}".formatted(SLOW);
+    compose(project).assertFails("s_db", "unhealthy", "runs on", "deploy again: s_web");
+    List<String> task = running("s_db");
+    assertTrue(findings().contains("is unhealthy on host1"), this::findings);
+    pass(100);
+    compose(project).orFail();
+    assertEquals(task, running("s_db"));
+    assertFalse(findings().contains("s_db"), this::findings);
+  }
+
+  @Test
+  void unhealthyServiceHoldsBackOnlyThoseThatNeedItsHealth() {
+    compose(
+            """
+        sick: {command: [unhealthy=2s, start=never]}
+        db: {command: [start=60s]}
+        peer: {depends_on: {sick: {condition: service_started}}}
+        web: {depends_on: {db: {condition: service_healthy}}}
+        held: {depends_on: {sick: {condition: service_healthy}}}
+        """)
+        .assertFails("s_sick", "deploy again: s_held");
+    pass(10);
+    assertEquals(List.of(1, 1), List.of(running("s_peer").size(), running("s_web").size()));
+  }
+
+  @Test
+  void serviceStartedDoesNotWaitForHealth() {
+    after(20, () -> assertEquals(1, running("s_b").size()));
+    compose("{a: {command: [start=60s]}, b: {depends_on: {a: {condition: service_started}}}}")
+        .assertTookSeconds(60, 70);
+  }
+
+  @Test
+  void waitForGoesByHealth() {
+    compose("{db: {%s}, web: {deploy: {labels: {io.meshd.wait-for: db}}}}".formatted(SLOW), "-d")
+        .orFail();
+    pass(90);
+    assertEquals(List.of(), running("s_web"));
+    pass(20);
+    assertEquals(1, running("s_web").size());
+  }
+
+  @Test
+  void failureActionGoesByHealth() {
+    String project = "db: {command: [%s], deploy: {update_config: {failure_action: rollback}}}";
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("unhealthy=30s, start=never"))
+        .assertFails("rollback completed", "was unhealthy");
+    assertEquals(List.of("v1"), runningScripts("s_db"));
+    compose(project.formatted("start=60s, exit=1"))
+        .assertFails("rollback completed", "non-zero exit");
+  }
+
+  @Test
+  void pausedUpdateCompletesWhenItsTaskBecomesHealthy() {
+    compose("db: {command: [v1]}").orFail();
+    run("service update --args unhealthy=30s\tstart=100s s_db")
+        .assertFails("paused", "is unhealthy");
+    List<String> task = running("s_db");
+    pass(100);
+    assertEquals("completed", meshctl("service inspect --format {{.UpdateStatus.State}} s_db"));
+    assertEquals(task, running("s_db"));
+  }
+
+  @Test
+  void containerNameHasOneOwner() {
+    otherContainers.add(new NodeContainer("c", "taken", null, null, null, null, List.of()));
+    compose("db: {container_name: taken}")
+        .assertFails("another container on host1 has the name taken");
+    compose("db: {container_name: base}").orFail();
+    composeAs("t", "store: {container_name: base}").assertFails("service s_db has the name base");
+    run("service scale -d s_db=2").assertFails("only one task at a time");
+    run("service update -d --update-order start-first s_db").assertFails("only one task at a time");
+  }
+
+  @Test
+  void secondStackNameOfOneProjectIsRefusedButOtherServicesShareADirectory() {
+    String bind = BIND.formatted(folder.resolve("data"));
+    compose("db: {" + bind + "}").orFail();
+    composeAs("ss", "db: {" + bind + "}").assertFails("deployed as stack s already");
+    composeAs("media", "player: {" + bind + "}").orFail();
+  }
+
+  @Test
+  void placementThatNamesNoNodeMustNotCreateTheDataElsewhere() {
+    String project =
+        "db: {" + BIND.formatted(folder) + ", deploy: {placement: {constraints: ['%s']}}}";
+    compose(project.formatted("node.platform.os==linux"))
+        .assertFails("new, empty directory", "node.hostname == host1");
+    compose(project.formatted("node.hostname==host1")).orFail();
+  }
+
+  @Test
+  void reservationsKeepNoTiedServicePending() {
+    String reserves = "deploy: {resources: {reservations: {cpus: '1000'}}}";
+    compose("web: {" + reserves + "}").orFail();
+    compose(
+            "db: {scale: 2, volumes: [{type: volume, source: data, target: /data}], "
+                + reserves
+                + "}",
+            "--dry-run")
+        .assertFails("reserve more CPUs");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rw-r--r--, 292, 0", "rw-------, 256, 1000"})
+  void settingsOfAFileSecretLockOutNobodyWhoReadsItUnderCompose(
+      String permissions, int mode, String uid) throws IOException {
+    Path file = Files.writeString(folder.resolve("key"), "hush");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+    String owner = Files.getAttribute(file, "unix:uid").toString();
+    run(
+            "stack deploy --compose s",
+            new ResolvedProject(
+                "web: {secrets: [{source: key, uid: '1000', mode: '0400'}]}",
+                "secrets: {key: {name: s_key, file: '" + file + "'}}"))
+        .orFail();
+    assertEquals(mode, spec("s_web").findPath("File").path("Mode").asInt());
+    assertEquals(
+        uid.equals("0") || owner.equals("0") ? uid : owner, spec("s_web").findPath("UID").asText());
+  }
+
+  @Test
+  void oldProjectKeepsItsLifeCycleEvenWhenEdited() {
+    givenOldProject("{db: {container_name: base}, web: {command: [v1]}}");
+    List<String> task = running("s_db");
+    MeshctlResult edited = compose("{db: {container_name: base}, web: {command: [v2]}}");
+    edited.orFail();
+    assertTrue(
+        edited.err().contains("Swarm's life cycle, not Compose's: s_db, s_web"), edited::toString);
+    assertEquals(task, running("s_db"));
+    assertEquals("", hostname("s_web"));
+    assertTrue(ComposeFindings.of("host1", machine.state()).toString().contains("--convert s"));
+  }
+
+  @Test
+  void conversionKeepsNodeHostnameAndVolumesAlsoAfterARollbackOrARemoval() {
+    imageVolumes.add("/var/lib/db");
+    givenOldProject("db: {}");
+    String task = running("s_db").getFirst();
+    List<String> kept = List.of("0/1/0", task.substring(0, 12), anonymous(task));
+    Supplier<List<String>> now = () -> List.of(spread("s_db"), hostname("s_db"), volume("s_db"));
+
+    compose("db: {}", "--convert").assertPrints("its data in /var/lib/db", "s_db stays on host2");
+    assertEquals(kept, now.get());
+    assertEquals(List.of(), ComposeFindings.of("host1", machine.state()));
+    meshctl("service rollback -d s_db");
+    pass(60);
+    assertEquals(kept, now.get());
+
+    run("service update -d --label-rm meshd.compose.life-cycle s_db")
+        .assertFails("newer meshctl than 0.7");
+    List<String> converted = running("s_db");
+    meshctl("node update --label-rm meshd.compose.converted.s_db host2");
+    compose("db: {}", "--convert").orFail();
+    assertEquals(converted, running("s_db"));
+    meshctl("service rm s_db");
+    compose("db: {}").orFail();
+    assertEquals(kept, now.get());
+    compose("db: {scale: 2}").assertFails(anonymous(task), "several tasks");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      scale: 2 | cannot keep its anonymous volumes at /data
+      image: other | services.db.image
+      hostname: other | changes its hostname
+      volumes: [{type: volume, source: data, target: /data}] | would hide the data
+      ports: [{host_ip: 127.0.0.1, target: 80, published: "81"}] | now needs a port on 127.0.0.1
+      """)
+  void conversionThatCannotKeepEverythingIsRefused(String setting, String error) {
+    imageVolumes.add("/data");
+    givenOldProject("db: {}");
+    JsonNode before = spec("s_db");
+    compose("db: {" + setting + "}", "--convert").assertFails(error);
+    assertEquals(before, spec("s_db"));
+  }
+
+  @Test
+  void conversionDoesNotReplaceTheTasksOfAReplicatedService() {
+    givenOldProject("web: {scale: 2}");
+    List<String> tasks = running("s_web");
+    compose("web: {scale: 2}", "--convert").orFail();
+    assertEquals(tasks, running("s_web"));
+    assertEquals(List.of(), ComposeFindings.of("host1", machine.state()));
+  }
+
+  @Test
+  void conversionStopsIfTheTaskEndsBeforeItsTurn() {
+    String project =
+        "{first: {command: [start=60s]}, db: {depends_on: {first: {condition: service_healthy}}}}";
+    imageVolumes.add("/data");
+    givenOldProject(project);
+    after(
+        20,
+        () ->
+            machine.done(
+                new Command.SetDesiredState(simulation.at(), running("s_db"), TaskState.SHUTDOWN)));
+    compose(project, "--convert").assertFails("the task of s_db has changed during the deploy");
+    assertEquals("", hostname("s_db"));
+  }
+}
