@@ -4,6 +4,7 @@ import io.meshd.api.Spelling;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.container.ContainerExec;
 import io.meshd.cli.container.ContainerList;
+import io.meshd.cli.container.PortForward;
 import io.meshd.cli.doctor.DoctorShow;
 import io.meshd.cli.endpoint.EndpointAttach;
 import io.meshd.cli.endpoint.EndpointDetach;
@@ -149,6 +150,7 @@ final class CommandTree {
       case "secret rm" -> new SecretRemove();
       case "container ls", "ps" -> new ContainerList();
       case "container exec", "exec" -> new ContainerExec();
+      case "port-forward" -> new PortForward();
       case "endpoint attach" -> new EndpointAttach();
       case "endpoint detach" -> new EndpointDetach();
       case "endpoint ls" -> new EndpointList();
@@ -211,6 +213,7 @@ final class CommandTree {
   static final List<Entry> TOP =
       List.of(
           new Entry("exec", "Execute a command in a running task"),
+          new Entry("port-forward", "Forward local TCP ports to a running task"),
           new Entry("ps", "List tasks on this node"),
           new Entry("config", "Manage Swarm configs"),
           new Entry("container", "Manage tasks on this node"),

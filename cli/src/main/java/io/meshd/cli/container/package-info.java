@@ -1,4 +1,4 @@
-/** {@code meshctl ps} and {@code meshctl exec}, which work on the tasks of this node. */
+/** {@code meshctl ps}, {@code exec} and {@code port-forward}, which work on single tasks. */
 @NullMarked
 package io.meshd.cli.container;
 

@@ -216,6 +216,9 @@ public final class Mesh {
       @JsonProperty("ConsoleSize") @Nullable List<Integer> consoleSize,
       @JsonProperty("Container") @Nullable String container) {}
 
+  /** {@code port}: the task's TCP port; null only checks that the task can be reached. */
+  public record PortForwardRequest(@JsonProperty("Port") @Nullable Integer port) {}
+
   /** {@code POST /exec/{id}/start}; the connection then becomes a raw or framed stream. */
   public record ExecStartRequest(
       @JsonProperty("Detach") @Nullable Boolean detach,

@@ -26,6 +26,8 @@ import io.meshd.daemon.rest.LocalNode;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.container.ClusterExecRoutes;
 import io.meshd.daemon.rest.container.NodeContainerRoutes;
+import io.meshd.daemon.rest.container.PortForwardRoutes;
+import io.meshd.daemon.rest.container.TaskRelay;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.NodeRecord;
@@ -127,9 +129,10 @@ final class NodeApi implements AutoCloseable {
     new TraceRoutes(cluster, inspection.map(NodeInspection::trace)).addTo(routes);
     new DoctorRoutes(cluster, this::examination, host::hostname, clock).addTo(routes);
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
-    new ClusterExecRoutes(cluster, node.active().map(NodeApi::execParts), config.socket())
-        .addTo(routes);
     new NodeContainerRoutes(cluster, engine).addTo(routes);
+    WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
+    new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
+    new PortForwardRoutes(cluster, relayParts).addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
@@ -146,8 +149,8 @@ final class NodeApi implements AutoCloseable {
     plainServers.open(config.healthAddr(), health::addTo);
   }
 
-  private static ClusterExecRoutes.Parts execParts(ActiveNode now) {
-    return new ClusterExecRoutes.Parts(
+  private static TaskRelay.Parts relayParts(ActiveNode now) {
+    return new TaskRelay.Parts(
         now.tasks().all(), now.currentRole().nodes(), now.role().followsLeader());
   }
 

@@ -152,6 +152,9 @@ public final class CommandFormat {
   /** Tasks with Compose's life cycle, which report their health apart from their state. */
   public static final int COMPOSE_LIFE_CYCLE = 16;
 
+  /** Nodes that connect a manager's user to a port of their tasks. */
+  public static final int PORT_FORWARD = 16;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = COMPOSE_LIFE_CYCLE;
 

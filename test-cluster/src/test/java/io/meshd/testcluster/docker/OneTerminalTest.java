@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.ForwardedPorts;
 import io.meshd.testcluster.harness.Scenario;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -190,11 +191,20 @@ class OneTerminalTest {
   @Test
   @Order(5)
   void demotionEndsTheCommand() throws Exception {
-    assertEndsCommand(
-        "n3",
-        "s_db",
-        "node n3 is not a manager of this swarm any more",
-        () -> meshctl("node demote n3"));
+    String error = "node n3 is not a manager of this swarm any more";
+    sh("meshctl exec -d s_db nc -l -p 7000 -e sh -c 'echo hello; exec cat'");
+    await().until(() -> meshctl("exec s_db netstat -tln").contains(":7000"));
+    try (var forwarded =
+        ForwardedPorts.start(cluster, "n3", "exec meshctl port-forward s_db 7000")) {
+      Path received = cluster.state().resolve("received");
+      Process client = cluster.background(received, "n3", "socat", "-u", "TCP:127.0.0.1:7000", "-");
+      await().until(() -> Files.size(received) > 0);
+
+      assertEndsCommand("n3", "s_db", error, () -> meshctl("node demote n3"));
+
+      forwarded.awaitOutput(error);
+      await().until(() -> !client.isAlive());
+    }
     await().untilAsserted(() -> assertFalse(meshctl("exec s_db ps").contains("sleep 777")));
   }
 

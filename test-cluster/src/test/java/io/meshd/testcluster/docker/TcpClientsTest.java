@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.ForwardedPorts;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.StockCli;
 import io.meshd.testcluster.harness.UserCertificates;
@@ -95,6 +96,7 @@ class TcpClientsTest {
     String sum = sh("head -c 1000000 /dev/urandom >data; sha256sum <data");
     assertEquals(sum, sh("docker exec -i %s sha256sum <data".formatted(task)));
     assertEquals(sum, sh("meshctl exec -i %s cat <data | sha256sum".formatted(task)));
+    assertForwardsPort(sum);
     assertEquals("hello", sh("docker service logs -f --raw --tail 0 shop_talk | head -n1"));
     assertTrue(sh("docker events --since 1 --until 0s -f type=service").contains("shop_talk"));
     awaitAllConnectionsClosed();
@@ -107,6 +109,15 @@ class TcpClientsTest {
                 lines.stream()
                     .filter(one -> one.contains("verb=create kind=service name=shop_talk"))
                     .anyMatch(one -> one.contains(UserCertificates.AUDITED)));
+  }
+
+  private void assertForwardsPort(String sumOfData) throws IOException {
+    sh("meshctl exec -d shop_talk socat -t 120 TCP-LISTEN:7000,bind=127.0.0.1 EXEC:sha256sum");
+    await().until(() -> sh("meshctl exec shop_talk ss -Htln").contains(":7000"));
+    String forward = certificates.exports("n1") + "exec meshctl port-forward shop_talk 7000";
+    try (ForwardedPorts _ = ForwardedPorts.start(cluster, "client", forward)) {
+      assertEquals(sumOfData, sh("socat -t 120 - TCP:127.0.0.1:7000 <data"));
+    }
   }
 
   @Test
