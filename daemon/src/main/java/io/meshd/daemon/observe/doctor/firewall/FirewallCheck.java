@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor.firewall;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.network.ingress.HalfOpenProbe;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
@@ -27,10 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to the published TCP ports of the next node by name, so that all nodes together check
- * the ports of all. Packets to a port in ingress mode pass the host's INPUT chain, which Docker's
- * DNAT bypasses; those to a port in host mode pass FORWARD. UDP ports cannot be checked from
- * outside.
+ * Probes the published TCP ports of the next node by name, so that all nodes together check the
+ * ports of all. Packets to a port in ingress mode pass the host's INPUT chain, which Docker's DNAT
+ * bypasses; those to a port in host mode pass FORWARD. UDP ports cannot be checked from outside.
  */
 public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implements Check {
   private static final int PAUSE_MILLIS = 500;
@@ -39,6 +39,7 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
   private static final String REFUSED = NamespaceClient.REFUSED;
   static final String HOST_MODE_FIX =
       "check that the task listens on the port, and allow the port in the host's DOCKER-USER and FORWARD chains";
+  private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
   private static final Duration LIMIT = Duration.ofSeconds(6);
 
   @Override
@@ -214,17 +215,19 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
   }
 
   /**
-   * Whether the port accepts the connection, or refuses it. Tries twice, because the port may just
-   * pass from one task to another.
+   * Whether the port would accept a connection, or refuses it. Tries twice, because the port may
+   * just pass from one task to another.
    */
   static boolean connect(String address, int port) throws IOException, InterruptedException {
     try {
-      return TcpProbe.connect(address, port);
+      HalfOpenProbe.probe(null, address, port, PROBE_LIMIT);
+      return true;
     } catch (IOException e) {
       Thread.sleep(PAUSE_MILLIS);
     }
     try {
-      return TcpProbe.connect(address, port);
+      HalfOpenProbe.probe(null, address, port, PROBE_LIMIT);
+      return true;
     } catch (ConnectException e) {
       return false;
     }

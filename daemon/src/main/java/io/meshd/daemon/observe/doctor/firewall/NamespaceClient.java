@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor.firewall;
 
+import io.meshd.daemon.network.ingress.HalfOpenProbe;
 import io.meshd.dataplane.sys.Netns;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -41,6 +42,16 @@ record NamespaceClient(@Nullable Path netns, Duration limit) {
       } catch (IOException e) {
         return words(e);
       }
+    }
+  }
+
+  /** As {@link #connect}, for a user's server, which must see nothing. */
+  @Nullable String probe(String ip, int port) {
+    try {
+      HalfOpenProbe.probe(netns, ip, port, limit);
+      return null;
+    } catch (IOException e) {
+      return words(e);
     }
   }
 

@@ -306,7 +306,7 @@ final class TaskPaths {
         own.address == null ? NodeBridges.gatewayOf(host.subnets().local()) : own.address;
     Map<Integer, PathAttempt> probes = new LinkedHashMap<>();
     for (int port : own.numbers) {
-      probes.put(port, new PathAttempt(() -> client(outside).connect(address, port)));
+      probes.put(port, new PathAttempt(() -> client(outside).probe(address, port)));
     }
     reports.add(
         notes -> {
