@@ -1,4 +1,4 @@
-/** Calls the API over its unix socket. Knows no commands and no output. */
+/** Has all sockets: those to the API, and forwarded ports. Knows no commands and no output. */
 @NullMarked
 package io.meshd.cli.http;
 

@@ -181,14 +181,24 @@ final class IngressCompiler {
             Boolean.TRUE.equals(balancing.preferLocal()),
             Objects.requireNonNullElse(balancing.slowStart(), 0L),
             !Boolean.FALSE.equals(balancing.ejectOutliers())),
-        own.stream()
-            .filter(backend -> backend.answersOn(service, port))
+        backendsOf(service, port, own).stream()
             .sorted(Comparator.comparing(ServiceBackend::id))
             .map(backend -> backend(backend, balancing, backend.targetPort(service, port)))
             .toList(),
         ServiceSpecs.wantsTasks(service.spec()),
         false,
         port.allow());
+  }
+
+  /**
+   * The backends that listen on the port. Without any, those that serve another port: a server such
+   * as FTP opens a data port only when a client of its control port asks for it.
+   */
+  private static List<ServiceBackend> backendsOf(
+      ServiceRecord service, PortConfig port, List<ServiceBackend> serving) {
+    List<ServiceBackend> listening =
+        serving.stream().filter(backend -> backend.answersOn(service, port)).toList();
+    return listening.isEmpty() ? serving : listening;
   }
 
   private static IngressPort.ClientAddress clientAddress(PortConfig port) {
