@@ -1,13 +1,16 @@
 package io.meshd.daemon.http;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.meshd.dataplane.sys.Libc;
 import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.unix.PeerCredentials;
-import io.netty.channel.unix.RawUnixChannelOption;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +26,6 @@ final class SocketUsers {
 
   /** Most supplementary groups that are read; a process with more is treated as having none. */
   private static final int MAX_GROUPS = 4096;
-
-  private static final RawUnixChannelOption PEER_GROUPS =
-      new RawUnixChannelOption(
-          "SO_PEERGROUPS", SOL_SOCKET, SO_PEERGROUPS, MAX_GROUPS * Integer.BYTES);
 
   private final Path path;
   private final UnixSocketFile.@Nullable Group group;
@@ -76,17 +75,14 @@ final class SocketUsers {
         return true;
       }
     }
-    // The unused rest of the buffer is zero, which must not be taken for root's group.
-    ByteBuffer groups = channel.config().getOption(PEER_GROUPS);
-    if (gid == 0 || groups == null) {
-      return false;
+    try (Arena arena = Arena.ofConfined()) {
+      // Netty's raw option hides the length, and its padding of zeros would read as root's group.
+      MemorySegment groups = arena.allocate(JAVA_INT, MAX_GROUPS);
+      MemorySegment length = arena.allocateFrom(JAVA_INT, MAX_GROUPS * Integer.BYTES);
+      int fd = channel.fd().intValue();
+      return Libc.getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups.address(), length.address()) >= 0
+          && Arrays.stream(groups.asSlice(0, length.get(JAVA_INT, 0)).toArray(JAVA_INT))
+              .anyMatch(one -> one == gid);
     }
-    groups.clear().order(ByteOrder.nativeOrder());
-    while (groups.remaining() >= Integer.BYTES) {
-      if (groups.getInt() == gid) {
-        return true;
-      }
-    }
-    return false;
   }
 }

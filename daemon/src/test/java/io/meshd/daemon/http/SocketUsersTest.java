@@ -75,6 +75,16 @@ class SocketUsersTest {
   }
 
   @Test
+  void groupZeroCountsOnlyForItsMembers() throws Exception {
+    server.openUnix(socket, "root");
+    Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw-rw-"));
+    assertEquals("200", status("--reuid=65534", "--regid=65534", "--groups=0"));
+    assertEquals("200", status("--reuid=65534", "--regid=65534", "--groups=4,0"));
+    assertEquals("403", status("--reuid=65534", "--regid=65534", "--groups=4"));
+    assertEquals("403", status("--reuid=65534", "--regid=65534", "--clear-groups"));
+  }
+
+  @Test
   void servesOnlyRootWithoutGroup() throws Exception {
     server.openUnix(socket, "meshd-no-such");
     assertEquals("root:root rw-------", ownerAndMode());
