@@ -11,15 +11,22 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works around a bug of Engines 28.0 to 29.0: they write an address from a plugin into the
- * container's /etc/hosts as {@code ::ffff:10.0.1.2}, so that its hostname resolves to IPv6.
+ * Corrects the lines for a container's own hostname in its /etc/hosts. Engines 28.0 to 29.0 write
+ * an address from a plugin as {@code ::ffff:10.0.1.2}, so that the hostname resolves to IPv6. And
+ * Engines join networks in a random order, which would give the replicas of a service their
+ * hostnames on different networks.
  *
  * <p>The Engine writes the line after Join, and calls EndpointOperInfo before the container's
  * process starts; the line is corrected then. No call names the container, and the Engine's API
@@ -42,7 +49,7 @@ final class HostsFiles {
   private final Map<String, List<Path>> corrected = new HashMap<>();
   private boolean rootKnown;
 
-  private record Joined(String address, Instant time, boolean hidden) {}
+  private record Joined(String address, Instant time, boolean hidden, List<String> order) {}
 
   /** Sets the Engine's {@code data-root}. Until then its default is tried. */
   synchronized void setRoot(Path root) {
@@ -51,13 +58,14 @@ final class HostsFiles {
     rootKnown = true;
   }
 
-  synchronized void joined(BoundEndpoint endpoint) {
-    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), false));
+  /** {@code order}: the container's addresses as their lines must be sorted; empty for any. */
+  synchronized void joined(BoundEndpoint endpoint, List<String> order) {
+    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), false, order));
   }
 
   /** Has a joined endpoint's line commented out, as Swarm writes none for the ingress network. */
   synchronized void hide(BoundEndpoint endpoint) {
-    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), true));
+    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), true, List.of()));
   }
 
   /** Corrects the line of an endpoint that has just joined, if it is wrong. */
@@ -78,6 +86,9 @@ final class HostsFiles {
         if (joined.hidden()) {
           var _ = replace(file, joined.address(), "#" + joined.address());
         }
+        if (joined.order().size() > 1) {
+          var _ = edit(file, text -> sorted(text, joined.order()));
+        }
       }
     } catch (IOException e) {
       LOG.warn("cannot correct {}{} in /etc/hosts: {}", MAPPED, joined.address(), e.toString());
@@ -97,11 +108,30 @@ final class HostsFiles {
     corrected.remove(endpoint.id());
   }
 
-  /** Replaces an address, in place because the file is mounted. Returns whether it was there. */
+  /** Sorts the lines of these addresses among themselves; the others keep their places. */
+  private static String sorted(String text, List<String> addresses) {
+    ToIntFunction<String> rank = line -> addresses.indexOf(line.split("\t", 2)[0]);
+    List<String> lines = Arrays.asList(text.split("\n", -1));
+    Iterator<String> own =
+        lines.stream()
+            .filter(line -> rank.applyAsInt(line) >= 0)
+            .sorted(Comparator.comparingInt(rank))
+            .toList()
+            .iterator();
+    lines.replaceAll(line -> rank.applyAsInt(line) >= 0 ? own.next() : line);
+    return String.join("\n", lines);
+  }
+
+  /** Replaces an address, and returns whether it was there. */
   private static boolean replace(Path file, String address, String by) throws IOException {
+    return edit(file, text -> text.replace("\n" + address + "\t", "\n" + by + "\t"));
+  }
+
+  /** Writes in place, because the file is mounted. Returns whether it has changed. */
+  private static boolean edit(Path file, UnaryOperator<String> change) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       String text = new String(in.readNBytes(LARGEST), StandardCharsets.ISO_8859_1);
-      String changed = text.replace("\n" + address + "\t", "\n" + by + "\t");
+      String changed = change.apply(text);
       if (text.length() == LARGEST || changed.equals(text)) {
         return false;
       }

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.plugin;
 import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.network.dns.NodeNames;
+import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -252,7 +253,7 @@ final class NetworkDriver {
     // Beside a task's own networks, ingress changes neither its egress nor its hostname's address.
     TaskRecord task = network.ingress() ? addresses.taskAt(network, endpoint.address()) : null;
     boolean onlyForPorts = task != null && task.attachments().size() > 1;
-    hostsFiles.joined(endpoint);
+    hostsFiles.joined(endpoint, addressesOfTask(endpoint));
     if (onlyForPorts) {
       hostsFiles.hide(endpoint);
     }
@@ -270,6 +271,13 @@ final class NetworkDriver {
         new PluginMessages.InterfaceName(endpoint.device(), name),
         routes,
         network.internal() || onlyForPorts);
+  }
+
+  /** In the order of the service's networks; empty for a container that is no task. */
+  private List<String> addressesOfTask(BoundEndpoint endpoint) throws IOException {
+    String id = endpoint.taskId();
+    TaskRecord task = id == null ? null : overlays.state().tasks().get(id);
+    return task == null ? List.of() : task.attachments().stream().map(Attachment::address).toList();
   }
 
   /**
