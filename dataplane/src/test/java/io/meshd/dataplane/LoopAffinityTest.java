@@ -128,8 +128,10 @@ class LoopAffinityTest {
               }
               return stat(loopOfTask, POLICY_FIELD);
             });
+    long demotions = node.counter("loop.realtime_demotions");
     node.dataplane().loops().getFirst().execute(spin);
     assertEquals(SCHED_OTHER, spin.get());
+    await().until(() -> node.counter("loop.realtime_demotions") > demotions);
     await().until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
   }
 

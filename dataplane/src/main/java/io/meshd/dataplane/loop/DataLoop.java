@@ -8,6 +8,7 @@ import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
+import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.sys.thread.CpuSet;
@@ -191,7 +192,9 @@ final class DataLoop {
    * work.
    */
   void tick() {
-    scheduler.tick();
+    if (scheduler.restoreAfterDemotion()) {
+      eventLoop.execute(() -> counters.count(TrafficCounter.REALTIME_DEMOTIONS, 1));
+    }
     int lost = receiver.overruns();
     if (lost != 0) {
       eventLoop.execute(() -> counters.dropUnread(DropReason.UNDERLAY_OVERRUN, lost));

@@ -98,11 +98,16 @@ public final class LoopScheduler {
     }
   }
 
-  /** Has the loop restore its policy if the watchdog has changed it. Runs on the timer's loop. */
-  void tick() {
-    if (watchdog.takeDemotion()) {
+  /**
+   * Has the loop restore its policy if the watchdog has changed it, and returns whether it had.
+   * Runs on the timer's loop.
+   */
+  boolean restoreAfterDemotion() {
+    boolean demoted = watchdog.takeDemotion();
+    if (demoted) {
       loop.execute(this::apply);
     }
+    return demoted;
   }
 
   /** To be called after a data loop has ended. */

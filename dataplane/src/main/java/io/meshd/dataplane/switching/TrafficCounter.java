@@ -27,7 +27,8 @@ public enum TrafficCounter {
   VIRTUAL_UNREACHABLES("virtual.unreachables"),
   VIRTUAL_RETRIES("virtual.retries"),
   PRESERVED_REQUESTS("preserved.requests"),
-  PRESERVED_REPLIES("preserved.replies");
+  PRESERVED_REPLIES("preserved.replies"),
+  REALTIME_DEMOTIONS("loop.realtime_demotions");
 
   private final String label;
 

@@ -74,6 +74,11 @@ final class CounterFamilies {
               "preserved_frames",
               "Request and reply frames of published ports that preserve the client's"
                   + " source address."),
+          counter(
+              "loop.realtime_demotions",
+              "loop_realtime_demotions",
+              "Times that a data thread lost its realtime priority for a moment, because it used"
+                  + " 20 ms of CPU time without making progress."),
           gauge(
               "path.mtu.{vtep}",
               "path_mtu_bytes",
