@@ -1,0 +1,154 @@
+package io.meshd.testcluster.docker;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A Compose project on n1 whose containers tell what they see, and what has changed since {@link
+ * #mark}. Its database has data in every kind of place, and is unhealthy until its first import has
+ * finished. Its application mounts nothing, and is healthy once it reaches the database.
+ */
+final class ObservedProject {
+  static final List<String> SERVICES = List.of("db", "app");
+
+  private static final String FILE =
+      """
+      x-common: &common
+        init: true
+        command:
+          - sh
+          - -c
+          - |
+            echo $$$$ >/dev/shm/pid; cat /proc/sys/kernel/random/uuid >/dev/shm/process
+            mkdir -p /layer /www; echo $$ROLE >/www/index.html; httpd -h /www
+            if [ $$ROLE = db ] && [ ! -e /data/imported ]; then
+              echo begun >>/data/imports
+              until [ -e /bind/finish ]; do sleep 0.2; done
+              touch /data/imported
+            fi
+            exec sleep 100000
+      services:
+        db:
+          <<: *common
+          build: image
+          container_name: ${NAME}-database
+          restart: always
+          environment: {ROLE: db}
+          volumes: [/anonymous, "named:/named", "./bind:/bind"]
+          healthcheck: {test: test -e /data/imported, interval: 1s, retries: 3}
+        app:
+          <<: *common
+          image: busybox
+          restart: unless-stopped
+          labels: {app-of: "${NAME}"}
+          environment: {ROLE: app, SETTING: "${SETTING}"}
+          ports: ["${PORT}:80"]
+          healthcheck: {test: "wget -qO- http://db/", interval: 1s, timeout: 3s, retries: 1000}
+      volumes: {named: {}}
+      """;
+
+  private static final String PLACES = "/layer /data /anonymous /named /bind";
+
+  /** Prints a fact in each line. Its arguments are the mark and the database's container name. */
+  private static final String SEE =
+      """
+      echo process=$(cat /dev/shm/process); echo hostname=$(hostname)
+      echo version=$VERSION; echo setting=$SETTING; echo imports=$(cat /data/imports 2>/dev/null)
+      echo peers=$(for peer in db app $2; do timeout 3 wget -qO- http://$peer/; done)
+      for place in %s; do
+        [ ! -d $place ] || { [ -e $place/$1 ] && echo $place=kept || echo $place=lost; }
+      done
+      """
+          .formatted(PLACES);
+
+  private final Cluster cluster;
+  private final String name;
+  private final int port;
+  private final ProjectDirectory directory;
+  private final Map<String, String> marked = new TreeMap<>();
+  private final Map<String, String> identities = new TreeMap<>();
+  private int marks;
+
+  ObservedProject(Cluster cluster, String name, int port) {
+    this.cluster = cluster;
+    this.name = name;
+    this.port = port;
+    directory = ProjectDirectory.create(cluster, name);
+    directory.sh("mkdir image");
+    directory.write("compose.yaml", FILE);
+    writeEnv("first");
+  }
+
+  ProjectDirectory directory() {
+    return directory;
+  }
+
+  /** Runs Compose against the Engine itself. */
+  CommandResult compose(String arguments) {
+    return directory.run("n1", "DOCKER_HOST=unix:///run/docker.sock docker-compose " + arguments);
+  }
+
+  void writeEnv(String setting) {
+    directory.write(".env", "NAME=%s\nPORT=%d\nSETTING=%s\n".formatted(name, port, setting));
+  }
+
+  void build(int version) {
+    directory.write("image/Dockerfile", "FROM busybox\nVOLUME /data\nENV VERSION=" + version);
+    compose("build").orFail();
+  }
+
+  void letImportFinish() {
+    directory.sh("touch bind/finish");
+  }
+
+  /** The command itself may be killed with the container. */
+  void crashDatabase() {
+    var _ =
+        cluster.engine("n1", "exec", container("db"), "sh", "-c", "kill -9 $(cat /dev/shm/pid)");
+  }
+
+  /** The database is found by its {@code container_name}, as a backup script finds it. */
+  private String container(String service) {
+    return service.equals("db")
+        ? name + "-database"
+        : cluster.engine("n1", "ps", "-qf", "label=app-of=" + name).orFail().strip();
+  }
+
+  /** Writes a file to every place, and remembers the last observed processes and hostnames. */
+  void mark() {
+    marks++;
+    marked.putAll(identities);
+    String script =
+        "for place in %s; do [ ! -d $place ] || touch $place/%d; done".formatted(PLACES, marks);
+    for (String service : SERVICES) {
+      cluster.engine("n1", "exec", container(service), "sh", "-c", script).orFail();
+    }
+  }
+
+  /** Fails while a service has no running container on n1. */
+  Map<String, String> observe() {
+    Map<String, String> facts = new TreeMap<>();
+    for (String service : SERVICES) {
+      String container = container(service);
+      cluster
+          .engine("n1", "exec", container, "sh", "-c", SEE, "see", "" + marks, container("db"))
+          .orFail()
+          .lines()
+          .map(line -> line.split("=", 2))
+          .forEach(fact -> facts.put(service + " " + fact[0], fact[1]));
+      facts.put(
+          service + " health",
+          cluster.engine("n1", "inspect", "-f", "{{.State.Health.Status}}", container).orFail());
+      for (String key : List.of(service + " process", service + " hostname")) {
+        String value = facts.getOrDefault(key, "");
+        identities.put(key, value);
+        facts.put(key, value.equals(marked.get(key)) ? "same" : "new");
+      }
+    }
+    facts.put("port", cluster.page("n1", port).strip());
+    return facts;
+  }
+}
