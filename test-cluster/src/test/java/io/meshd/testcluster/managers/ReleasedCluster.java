@@ -18,13 +18,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A cluster that starts with the daemons of a release, which a test upgrades. */
-final class ReleasedCluster implements AutoCloseable {
+public final class ReleasedCluster implements AutoCloseable {
   /** The last version in {@code test-cluster/releases}. */
   static final String PREVIOUS = "previous";
 
   private static final int NO_HISTORY_EXIT_CODE = 3;
 
   private final Cluster cluster;
+  private final Path build;
   private final ReleasedMeshctl meshctl;
   private final List<String> nodes;
   private final List<String> managers;
@@ -33,7 +34,7 @@ final class ReleasedCluster implements AutoCloseable {
    * Makes the nodes n1 to nN, managers first. Those in {@code flowCache} get {@code flow-cache:
    * kernel}.
    */
-  ReleasedCluster(
+  public ReleasedCluster(
       Class<?> test,
       String release,
       int managerCount,
@@ -50,7 +51,8 @@ final class ReleasedCluster implements AutoCloseable {
     }
     cluster = Cluster.up(test, options.toArray(String[]::new));
     try {
-      meshctl = new ReleasedMeshctl(build(release), cluster.state());
+      build = build(release);
+      meshctl = new ReleasedMeshctl(build, cluster.state());
       concurrently(nodes, node -> cluster.script("lib/released", release, node).orFail());
       formSwarm();
     } catch (Exception | AssertionError e) {
@@ -95,7 +97,7 @@ final class ReleasedCluster implements AutoCloseable {
     }
   }
 
-  Cluster cluster() {
+  public Cluster cluster() {
     return cluster;
   }
 
@@ -112,8 +114,14 @@ final class ReleasedCluster implements AutoCloseable {
     return meshctl.run(node, args);
   }
 
+  /** The released meshctl for a node's shell, for commands that read their directory or PATH. */
+  public String releasedCommand() {
+    return "'%s/bin/java' -XX:TieredStopAtLevel=1 -cp \"$(cat '%s/test-cluster/target/classpath')\" io.meshd.cli.Meshctl"
+        .formatted(System.getProperty("java.home"), build);
+  }
+
   /** Replaces the daemons of these nodes with the current one, all at the same time. */
-  void upgrade(String... upgraded) {
+  public void upgrade(String... upgraded) {
     concurrently(List.of(upgraded), node -> cluster.script("stop", "--replaced", node).orFail());
     concurrently(List.of(upgraded), cluster::start);
     if (Stream.of(upgraded).anyMatch(managers::contains)) {
