@@ -111,40 +111,6 @@ class ComposeOracleTest {
 
   @Test
   @Order(2)
-  void crash() {
-    compareAfter(() -> both.forEach(ObservedProject::crashDatabase), List.of("db"), DB_LAYER);
-  }
-
-  @Test
-  @Order(3)
-  @LongTier
-  void restartOfDockerd() {
-    compareAfter(
-        () -> {
-          cluster.script("stop", "--docker", "n1").orFail();
-          cluster.script("start", "--docker", "n1").orFail();
-        },
-        ObservedProject.SERVICES,
-        DB_LAYER,
-        APP_LAYER);
-  }
-
-  @Test
-  @Order(4)
-  @LongTier
-  void reboot() {
-    compareAfter(
-        () -> {
-          cluster.cutPower("n1");
-          cluster.start("n1");
-        },
-        ObservedProject.SERVICES,
-        DB_LAYER,
-        APP_LAYER);
-  }
-
-  @Test
-  @Order(5)
   @LongTier
   void editedEnvFile() {
     compareAfter(
@@ -158,7 +124,7 @@ class ComposeOracleTest {
   }
 
   @Test
-  @Order(6)
+  @Order(3)
   void newImage() {
     compareAfter(
         () -> {
@@ -171,7 +137,8 @@ class ComposeOracleTest {
   }
 
   @Test
-  @Order(7)
+  @Order(4)
+  @LongTier
   void removalAndNewDeploy() {
     compareAfter(
         () -> {
@@ -192,5 +159,40 @@ class ComposeOracleTest {
         APP_HOSTNAME,
         IMAGE_VOLUME,
         ANONYMOUS);
+  }
+
+  /** The failures come last, because a deploy watches a service longer after one. */
+  @Test
+  @Order(5)
+  void crash() {
+    compareAfter(() -> both.forEach(ObservedProject::crashDatabase), List.of("db"), DB_LAYER);
+  }
+
+  @Test
+  @Order(6)
+  @LongTier
+  void restartOfDockerd() {
+    compareAfter(
+        () -> {
+          cluster.script("stop", "--docker", "n1").orFail();
+          cluster.script("start", "--docker", "n1").orFail();
+        },
+        ObservedProject.SERVICES,
+        DB_LAYER,
+        APP_LAYER);
+  }
+
+  @Test
+  @Order(7)
+  @LongTier
+  void reboot() {
+    compareAfter(
+        () -> {
+          cluster.cutPower("n1");
+          cluster.start("n1");
+        },
+        ObservedProject.SERVICES,
+        DB_LAYER,
+        APP_LAYER);
   }
 }
