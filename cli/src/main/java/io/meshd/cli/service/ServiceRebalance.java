@@ -1,9 +1,13 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.Availability;
+import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Rebalance;
 import io.meshd.api.Services;
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.ClusterPoll;
+import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
@@ -12,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -96,7 +101,50 @@ public final class ServiceRebalance extends CliCommand {
     return false;
   }
 
+  /** A node that restarts its daemon is left out of the plan, so no moves prove no balance then. */
   private Rebalance ask(Services.Service service, boolean onlyPlan) {
+    while (true) {
+      boolean complete = dryRun || absentNode().isEmpty();
+      Rebalance plan = post(service, onlyPlan);
+      if (dryRun
+          || plan.skipped() != null
+          || !plan.moves().isEmpty()
+          || (complete && absentNode().isEmpty())) {
+        return plan;
+      }
+      awaitNodes(service.spec().name());
+    }
+  }
+
+  /** An active node that is neither ready nor down yet. */
+  private Optional<Nodes.Node> absentNode() {
+    return api().list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
+        .filter(node -> node.spec().is(Availability.ACTIVE))
+        .filter(node -> !TaskWaits.isReady(node) && !node.status().state().equals("down"))
+        .findFirst();
+  }
+
+  private void awaitNodes(String service) {
+    Progress progress = new Progress.Plain(out());
+    boolean settled =
+        new ClusterPoll(session().clock(), error -> progress.show("retrying", error))
+            .until(
+                ClusterPoll.PATIENCE,
+                this::absentNode,
+                absent -> {
+                  absent.ifPresent(
+                      node ->
+                          progress.show(service, "waiting, because " + TaskWaits.describe(node)));
+                  return absent.isEmpty();
+                });
+    Optional<Nodes.Node> absent = settled ? Optional.empty() : absentNode();
+    if (absent.isPresent()) {
+      throw new Failure(
+          service + ": rebalance stopped, because " + TaskWaits.describe(absent.get()));
+    }
+  }
+
+  private Rebalance post(Services.Service service, boolean onlyPlan) {
     String after = assumed.isEmpty() ? "" : "&after=" + String.join(",", assumed);
     return api()
         .post(

@@ -176,6 +176,11 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
     setStatus(number, NodeRecord.NodeState.UNKNOWN);
   }
 
+  /** The node's daemon stops in order, as for a restart. Its tasks keep running. */
+  void stopDaemon(int number) {
+    setStatus(number, NodeRecord.NodeState.DISCONNECTED);
+  }
+
   /** The leader marks the node as down. */
   void loseNode(int number) {
     setStatus(number, NodeRecord.NodeState.DOWN);

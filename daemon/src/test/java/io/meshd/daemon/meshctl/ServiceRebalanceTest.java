@@ -34,6 +34,27 @@ class ServiceRebalanceTest extends MeshctlOnSimulation {
     assertEquals("web: balanced", meshctl(REBALANCE));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 8})
+  void waitsForANodeWhoseDaemonRestarts(int second) {
+    givenUnbalanced("--update-delay 10s");
+    if (second == 0) {
+      stopDaemon(3);
+    } else {
+      after(second, () -> stopDaemon(3));
+    }
+    after(30, () -> returnNode(3));
+    run(REBALANCE).assertPrints("web: waiting, because node host3 is disconnected");
+    assertEquals("2/2/2", spread("web"));
+  }
+
+  @Test
+  void failsIfANodeStaysDisconnected() {
+    givenUnbalanced("");
+    stopDaemon(3);
+    run(REBALANCE).assertFails("web: rebalance stopped, because node host3 is disconnected");
+  }
+
   @Test
   void dryRunChangesNothing() {
     givenUnbalanced("");
