@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /tasks}, except their logs. */
@@ -72,7 +73,22 @@ final class TaskRoutes {
             .sorted(Comparator.comparing(TaskRecord::createdAt).thenComparing(TaskRecord::id))
             .toList();
     // Each view exists only while it is sent.
-    return Lists.transform(tasks, task -> TaskView.of(task, state, meshctl));
+    List<Tasks.Task> views = Lists.transform(tasks, task -> TaskView.of(task, state, meshctl));
+    if (meshctl || !isProgressQuery(filters)) {
+      return views;
+    }
+    Stream<Tasks.Task> awaited =
+        services.stream()
+            .flatMap(id -> Stream.ofNullable(state.services().get(id)))
+            .flatMap(service -> AwaitedTasks.of(service, state));
+    return Stream.concat(views.stream(), awaited).toList();
+  }
+
+  /** Whether these are the filters with which Docker's client follows a service. */
+  private static boolean isProgressQuery(Filters filters) {
+    return Boolean.TRUE.equals(filters.flag("_up-to-date"))
+        && Stream.of("id", "name", "node", "label", "desired-state")
+            .allMatch(other -> filters.get(other).isEmpty());
   }
 
   private static boolean isMeshctl(Exchange exchange) {
