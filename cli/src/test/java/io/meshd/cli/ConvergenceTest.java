@@ -2,7 +2,10 @@ package io.meshd.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.cli.grammar.FilterSpec;
+import io.meshd.cli.http.ApiClient;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -11,11 +14,15 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 final class ConvergenceTest {
   private static final String NODES =
-      "[{\"ID\":\"n1\",\"Status\":{\"State\":\"ready\"}},{\"ID\":\"n2\",\"Status\":{\"State\":\"down\"}}]";
+      """
+      [{"ID":"n1","Spec":{"Availability":"active"},"Description":{},"Status":{"State":"ready"}},
+       {"ID":"n2","Spec":{"Availability":"active"},"Description":{},"Status":{"State":"down"}}]
+      """;
 
   static String service(String mode, String more) {
     return """
-        {"ID":"s1","Version":{"Index":1},"Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{}},
+        {"ID":"s1","Version":{"Index":1},"Endpoint":{},"Spec":{"Name":"web",
+         "TaskTemplate":{"ContainerSpec":{},"RestartPolicy":{"MaxAttempts":1}},
          "UpdateConfig":{"Monitor":1},"Mode":%s}%s}
         """
         .formatted(mode, more);
@@ -24,7 +31,7 @@ final class ConvergenceTest {
   private static String task(int slot, String node, String state) {
     return """
         {"ID":"t%1$d%2$s","Slot":%1$d,"NodeID":"%2$s","DesiredState":"running",
-         "Status":{"State":"%3$s","Timestamp":"2026-01-01T00:00:00Z"}}
+         "CreatedAt":"2026-01-01T00:00:00Z","Status":{"State":"%3$s","Timestamp":"2026-01-01T00:00:00Z"}}
         """
         .formatted(slot, node, state);
   }
@@ -34,6 +41,9 @@ final class ConvergenceTest {
       daemon.answer("POST /services/create", 201, "{\"ID\":\"s1\"}");
       daemon.answer("GET /services/s1", 200, service);
       daemon.answer("GET /tasks", 200, "[" + tasks + "]");
+      List<FilterSpec> outdated =
+          List.of(new FilterSpec("service", "s1"), new FilterSpec("_up-to-date", "false"));
+      daemon.answer("GET " + ApiClient.filtered("/tasks", FilterSpec.json(outdated)), 200, "[]");
       daemon.answer("GET /nodes", 200, NODES);
       return Run.of(daemon.host(), "service", "create", "--no-resolve-image", "img");
     }
@@ -82,7 +92,7 @@ final class ConvergenceTest {
   private static String jobTask(int slot, int run, String state, String desired) {
     return """
         {"ID":"t%1$d%3$s","Slot":%1$d,"NodeID":"n1","DesiredState":"%4$s","JobIteration":{"Index":%2$d},
-         "Status":{"State":"%3$s","Timestamp":"2026-01-01T00:00:00Z"}}
+         "CreatedAt":"2026-01-01T00:00:00Z","Status":{"State":"%3$s","Timestamp":"2026-01-01T00:00:00Z"}}
         """
         .formatted(slot, run, state, desired);
   }

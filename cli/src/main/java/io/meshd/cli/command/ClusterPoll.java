@@ -23,6 +23,7 @@ public final class ClusterPoll {
   public ClusterPoll(WaitClock clock, Consumer<String> retrying) {
     this.clock = clock;
     this.retrying = retrying;
+    respondedNanos = clock.nanoTime();
   }
 
   /**
@@ -35,7 +36,8 @@ public final class ClusterPoll {
     return clock.until(limit, () -> attempt(read).filter(done).isPresent());
   }
 
-  private <T> Optional<T> attempt(Supplier<T> read) {
+  /** Reads once; empty after a failure that may pass. */
+  public <T> Optional<T> attempt(Supplier<T> read) {
     try {
       T result = read.get();
       respondedNanos = clock.nanoTime();

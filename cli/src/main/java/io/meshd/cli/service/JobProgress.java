@@ -3,51 +3,35 @@ package io.meshd.cli.service;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
-import io.meshd.cli.grammar.Failure;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Shows how many tasks of a job's current run are complete, in the words of Docker's CLI. Docker
- * waits for ever for a job whose tasks have failed for good; here that is an error.
- */
+/** Shows how many tasks of a job's current run are complete, in the words of Docker's CLI. */
 final class JobProgress {
-  /** Time for the leader to replace a failed task, which looks given up until then. */
-  private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(5);
-
   /** Number of the state {@code complete}, the end of a bar. */
   private static final int COMPLETE = 10;
 
   private final Progress progress;
   private boolean drawn;
-  private @Nullable Long givenUpSince;
 
   JobProgress(Progress progress) {
     this.progress = progress;
   }
 
-  /**
-   * Shows the state of each task. Returns whether the job is complete.
-   *
-   * @param tasks of all runs
-   * @throws Failure if every task that is not complete has failed and is not tried again
-   */
-  boolean update(Services.Service service, List<Tasks.Task> tasks, long nowNanos) {
+  void show(Rollout rollout) {
+    Services.Service service = rollout.service();
     Services.ServiceMode mode = service.spec().mode();
     Services.ReplicatedJob job = mode == null ? null : mode.replicatedJob();
     Map<String, Tasks.Task> shown = new LinkedHashMap<>();
-    tasks.stream()
-        .filter(task -> ofCurrentRun(task, service))
+    rollout.current().stream()
+        .filter(task -> TaskStates.number(state(task)) > 0)
         .sorted(Comparator.comparingLong(TaskStates::slot))
         .forEach(task -> shown.merge(name(task, job), task, JobProgress::lower));
     if (job == null && shown.isEmpty()) {
       progress.show("job progress", "waiting for tasks");
-      return false;
+      return;
     }
     long total = job == null ? shown.size() : total(job);
     if (!drawn) {
@@ -60,17 +44,6 @@ final class JobProgress {
     long complete = shown.values().stream().filter(task -> task.is(TaskState.COMPLETE)).count();
     long active = shown.values().stream().filter(task -> !TaskStates.ended(state(task))).count();
     overall(job, complete, active, total);
-    long givenUp =
-        shown.values().stream()
-            .filter(task -> TaskStates.ended(state(task)) && task.desires(TaskState.SHUTDOWN))
-            .count();
-    checkGivenUp(givenUp > 0 && givenUp == total - complete, givenUp, total, nowNanos);
-    return complete == total;
-  }
-
-  private static boolean ofCurrentRun(Tasks.Task task, Services.Service service) {
-    Services.JobStatus status = service.jobStatus();
-    return status != null && Objects.equals(task.jobIteration(), status.jobIteration());
   }
 
   private static String name(Tasks.Task task, Services.@Nullable ReplicatedJob job) {
@@ -119,18 +92,5 @@ final class JobProgress {
   /** A number as wide as the highest one, so that the line does not move. */
   private static String padded(long number, long highest) {
     return ("%" + Long.toString(highest).length() + "d").formatted(number);
-  }
-
-  private void checkGivenUp(boolean over, long givenUp, long total, long nowNanos) {
-    if (!over) {
-      givenUpSince = null;
-    } else if (givenUpSince == null) {
-      givenUpSince = nowNanos;
-    } else if (nowNanos - givenUpSince > GIVEN_UP_AFTER.toNanos()) {
-      throw new Failure(
-          ("job failed: %d out of %d tasks did not complete, and the restart policy allows"
-                  + " no more attempts")
-              .formatted(givenUp, total));
-    }
   }
 }

@@ -38,11 +38,6 @@ final class TaskStates {
     return task.slot() == null ? 0 : task.slot();
   }
 
-  /** Whether a task runs in good health, and is not to end. */
-  static boolean isRunning(Tasks.Task task) {
-    return !ended(task.desiredState()) && task.runsWell();
-  }
-
   /**
    * Chooses between two tasks of one slot, which exist while one replaces the other. Progress shows
    * the one with the lower desired state, then with the lower state.

@@ -10,6 +10,9 @@ import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.service.Progress;
+import io.meshd.cli.service.Prospects;
+import io.meshd.cli.service.Rollout;
+import io.meshd.cli.service.RolloutReader;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -19,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,9 +30,6 @@ import java.util.stream.Stream;
  * Without a timeout, it also ends when the {@link Prospects} of one are hopeless.
  */
 final class StackWatch {
-  /** The leader's reason for a task or an update that the label wait-for holds back. */
-  private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
-
   /** Time for another deploy to create an awaited service. */
   private static final Duration MISSING = Duration.ofMinutes(1);
 
@@ -86,7 +85,7 @@ final class StackWatch {
     }
 
     Optional<String> awaited() {
-      return AWAITS.matcher(verdict.text()).results().map(match -> match.group(1)).findFirst();
+      return verdict.awaitedService();
     }
 
     String describe(String remark) {
@@ -136,15 +135,15 @@ final class StackWatch {
   }
 
   private void converge(GoDuration timeout, long leftNanos) {
-    RolloutReader reader = new RolloutReader(session.api(), stack);
+    RolloutReader reader = new RolloutReader(session.api());
     boolean done =
         new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))
             .until(
                 Duration.ofNanos(timeout.nanos() == 0 ? 0 : leftNanos),
                 () -> {
                   stages.sendDue();
-                  return reader.read(
-                      all.values().stream().flatMap(one -> one.awaited().stream()).toList());
+                  return reader.stack(
+                      stack, all.values().stream().flatMap(one -> one.awaited().stream()).toList());
                 },
                 rollouts -> isDone(rollouts, timeout.nanos() == 0));
     if (!done) {

@@ -31,6 +31,8 @@ final class DisturbedCluster extends MeshctlOnSimulation {
     NEW_TASKS_FAIL,
     NODE_LOST,
     NODE_SILENT,
+    DAEMON_RESTARTS,
+    SLOW_PULLS,
     AVAILABILITY,
     ELECTION,
     HARMLESS_UPDATE,
@@ -61,7 +63,7 @@ final class DisturbedCluster extends MeshctlOnSimulation {
     String script =
         version
             + oneOf("", " start=2s", " start=7s")
-            + oneOf("", " stop=3s")
+            + oneOf("", " stop=3s", " stop=8s")
             + (ends ? oneOf(" exit=0", " run=4s") : "");
     return new Promises.Wanted(name, kind, dice.nextInt(1, 4), script);
   }
@@ -132,6 +134,16 @@ final class DisturbedCluster extends MeshctlOnSimulation {
           case NODE_SILENT -> {
             silenceNode(node);
             yield node + perhapsLater(() -> returnNode(node));
+          }
+          case DAEMON_RESTARTS -> {
+            stopDaemon(node);
+            int seconds = oneOf(List.of(2, 8, 14));
+            after(seconds, () -> returnNode(node));
+            yield node + " for " + seconds + " s";
+          }
+          case SLOW_PULLS -> {
+            simulation.pulls = (_, _) -> TaskScript.parse("start=20s");
+            yield "";
           }
           case AVAILABILITY ->
               run("node update --availability " + oneOf("drain", "active") + " host" + node).line();

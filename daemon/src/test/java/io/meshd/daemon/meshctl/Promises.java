@@ -2,6 +2,7 @@ package io.meshd.daemon.meshctl;
 
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -55,6 +56,18 @@ record Promises(ClusterState state) {
     return wanted.kind == Kind.GLOBAL
         ? good.stream().map(TaskRecord::nodeId).toList().containsAll(nodes)
         : good.stream().map(TaskRecord::slot).distinct().count() >= replicas;
+  }
+
+  /** The service runs whatever spec it has now, as after a rollback. */
+  boolean runsItsSpec(String name, Kind kind) {
+    return service(name)
+        .filter(one -> isDeployed(new Wanted(name, kind, 0, script(one.spec().taskTemplate()))))
+        .isPresent();
+  }
+
+  /** Whether the leader has declared the service's update complete, even if tasks have failed. */
+  boolean hasCompletedUpdate(String name) {
+    return service(name).filter(one -> one.updateIs(UpdateState.COMPLETED)).isPresent();
   }
 
   private boolean counts(TaskRecord task, Kind kind) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,6 +50,12 @@ class RandomWaitsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  void serviceCommand(long seed) throws IOException {
+    simulate(seed, RandomWaitsTest::checkServiceCommand);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
   void drain(long seed) throws IOException {
     simulate(seed, RandomWaitsTest::checkDrain);
   }
@@ -73,6 +80,45 @@ class RandomWaitsTest {
         cluster.happened.contains(DisturbedCluster.Event.OTHER_VERSION)
             || promises(cluster).hasFailedUpdate();
     judge(cluster, result, decided, now -> now.isDeployed(a) && now.isDeployed(b));
+  }
+
+  private static void checkServiceCommand(DisturbedCluster cluster) {
+    Promises.Kind kind = cluster.oneOf(List.of(Promises.Kind.REPLICATED, Promises.Kind.GLOBAL));
+    boolean global = kind == Promises.Kind.GLOBAL;
+    String verb = cluster.oneOf("create", "update", "rollback", global ? "update" : "scale");
+    if (!verb.equals("create")) {
+      givenStack(cluster, kind, Promises.Kind.REPLICATED);
+    }
+    String update = "service update --no-resolve-image --image new --args v2 s_a";
+    if (verb.equals("rollback")) {
+      cluster.meshctl(update + " -d");
+      cluster.pass(60);
+    }
+    String pull = cluster.oneOf("start=0s", "start=15s");
+    cluster.simulation.pulls = (_, _) -> TaskScript.parse(pull);
+    cluster.story.add("pulls: " + pull);
+    String line =
+        switch (verb) {
+          case "create" ->
+              "service create --no-resolve-image --name s_a %s one %s"
+                  .formatted(
+                      global ? "--mode global" : "--replicas 3",
+                      cluster.version("s_a", kind, "v1").script());
+          case "update" -> update;
+          case "scale" -> "service scale s_a=" + cluster.oneOf("1", "6");
+          default -> "service rollback s_a";
+        };
+    MeshctlResult result = cluster.disturb(20, () -> cluster.run(line));
+    // As Docker's, the command succeeds when the leader has completed an update despite failures.
+    if (result.exitCode() == 0
+        && !cluster.happened.isEmpty()
+        && promises(cluster).hasCompletedUpdate("s_a")) {
+      return;
+    }
+    boolean decided =
+        cluster.happened.contains(DisturbedCluster.Event.OTHER_VERSION)
+            || promises(cluster).hasFailedUpdate();
+    judge(cluster, result, decided, now -> now.runsItsSpec("s_a", kind));
   }
 
   private static void checkDrain(DisturbedCluster cluster) {

@@ -1,7 +1,6 @@
-package io.meshd.cli.stack;
+package io.meshd.cli.service;
 
 import io.meshd.api.Nodes;
-import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
@@ -21,11 +20,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one service of a deploy, and finds out when only a person can help it. That is the case
- * if a slot keeps failing, or if nothing happens for long. Neither counts while another task is
- * starting, because that may be the database for which the service waits.
+ * Follows one service that a command waits for, and finds out when only a person can help it. That
+ * is the case if a slot keeps failing, or if nothing happens for long. Neither counts while another
+ * task is starting, because that may be the database for which the service waits.
  */
-final class Prospects {
+public final class Prospects {
   private static final int MOST_FAILURES = 5;
 
   /** A slot's next task may be this much slower than those that ended, and still be like them. */
@@ -51,7 +50,7 @@ final class Prospects {
     long lastNanos;
   }
 
-  Prospects(WaitClock clock) {
+  public Prospects(WaitClock clock) {
     this.clock = clock;
     waits = new TaskWaits(clock);
     ages = new Stopwatches(clock);
@@ -59,7 +58,7 @@ final class Prospects {
   }
 
   /** Takes each reading. Returns whether the service does something that may help any service. */
-  boolean follow(Rollout rollout) {
+  public boolean follow(Rollout rollout) {
     for (Tasks.Task task : rollout.current()) {
       if ((rollout.hasFailed(task) || task.is(TaskState.COMPLETE)) && counted.add(task.id())) {
         count(rollout, task);
@@ -118,18 +117,18 @@ final class Prospects {
     return slot == null || ages.hasHeld(task.id(), true, slot.lifetime.plus(SPREAD));
   }
 
-  void restartIdleTime() {
+  public void restartIdleTime() {
     progressNanos = clock.nanoTime();
   }
 
   /** The service has been stable, or something has happened that may help it. */
-  void forgive() {
+  public void forgive() {
     slots.values().forEach(slot -> slot.failures = 0);
     restartIdleTime();
   }
 
   /** Why the service will not get ready by itself; null as long as it may. */
-  @Nullable String hopeless(Rollout rollout) {
+  public @Nullable String hopeless(Rollout rollout) {
     for (SlotHistory slot : slots.values()) {
       if (slot.failures >= MOST_FAILURES
           && slot.lastNanos - slot.firstNanos >= ClusterPoll.PATIENCE.toNanos()) {
@@ -178,6 +177,6 @@ final class Prospects {
         return ": node " + node.description().hostname() + " does not stop a task";
       }
     }
-    return rollout.has(RestartCondition.NONE) ? ", and its restart policy replaces no task" : "";
+    return "";
   }
 }

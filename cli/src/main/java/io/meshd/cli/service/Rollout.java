@@ -1,4 +1,4 @@
-package io.meshd.cli.stack;
+package io.meshd.cli.service;
 
 import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
@@ -19,28 +19,34 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Judges how far a deploy has brought one service.
+ * Judges whether one service has converged, for the {@code service} commands and {@code stack
+ * deploy}.
  *
  * @param current the tasks of its spec, or of a job's present run, oldest first
  * @param skippedNodes the number of paused nodes that keep a task of an earlier spec
  * @param nodes by ID
  */
-record Rollout(
+public record Rollout(
     Services.Service service,
     List<Tasks.Task> current,
     List<Tasks.Task> outdated,
     long skippedNodes,
     Map<String, Nodes.Node> nodes) {
   /** Docker's default monitor time. The leader also reacts to a change within it. */
-  static final Duration STABLE = Duration.ofSeconds(5);
+  public static final Duration STABLE = Duration.ofSeconds(5);
 
   private static final Duration RECENT = Duration.ofMinutes(2);
 
-  enum State {
+  /** The leader's reason for a task or an update that the label wait-for holds back. */
+  private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
+
+  public enum State {
     WAITING,
     DONE,
     FAILED
@@ -50,7 +56,11 @@ record Rollout(
    * @param proof how long the verdict must stay unchanged before it is final
    * @param taskIds the judged tasks. A restart changes them, so the {@code proof} time starts again
    */
-  record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
+  public record Verdict(State state, String text, Duration proof, List<String> taskIds) {
+    public Optional<String> awaitedService() {
+      return AWAITS.matcher(text).results().map(match -> match.group(1)).findFirst();
+    }
+  }
 
   /** The update of a global service leaves the tasks of paused nodes as they are. */
   Rollout withoutPausedNodes() {
@@ -77,7 +87,46 @@ record Rollout(
         nodes);
   }
 
-  Verdict judge(Instant now) {
+  /** Whether every replica runs the present spec or has completed it, and no other is to run. */
+  boolean hasConverged() {
+    // While the leader cannot create an update's tasks, a global service does not show their lack.
+    boolean blocked = isUpdating() && service.schedulingError() != null;
+    return good() >= wanted() && !hasOldTasks() && !blocked;
+  }
+
+  /** Whether the new tasks run, and start-first keeps the old ones until those listen. */
+  boolean awaitsTakeover() {
+    return good() >= wanted() && hasOldTasks();
+  }
+
+  /** Whether a global service has converged only because no node can run it. */
+  boolean lacksSuitableNode() {
+    return isGlobal() && wanted() == 0 && skippedNodes == 0;
+  }
+
+  /** Why a replica will never run again, if the restart policy says so. */
+  Optional<String> givenUp() {
+    List<Tasks.Task> lost = replicas().stream().filter(this::hasGivenUp).toList();
+    if (lost.isEmpty() || isUpdating() || good() >= wanted()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        lost.stream().anyMatch(this::hasFailed)
+            ? "its restart policy allows no further attempt" + lastError(lost)
+            : "task %s was stopped, and its restart policy replaces no task: run `meshctl service update --force %s`"
+                .formatted(HumanText.shortId(lost.getFirst().id()), service.spec().name()));
+  }
+
+  /** Why the leader holds the service's tasks back, or null. */
+  @Nullable String reason() {
+    Services.UpdateStatus update = service.updateStatus();
+    return service.schedulingError() != null || update == null
+        ? service.schedulingError()
+        : update.waiting();
+  }
+
+  /** The verdict of a deploy, which also waits for the leader's, and fails after a rollback. */
+  public Verdict judge(Instant now) {
     List<Tasks.Task> replicas = replicas();
     List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
     long wanted = wanted(replicas);
@@ -122,20 +171,15 @@ record Rollout(
           certain ? Duration.ZERO : STABLE,
           List.of());
     }
-    if (good >= wanted && !update.is(UpdateState.UPDATING) && !hasOldTasks()) {
+    if (hasConverged() && !isUpdating()) {
       return new Verdict(
           State.DONE, withWarning(count, wanted), monitor().plus(recentFailure(now)), ids);
     }
-    List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
-    if (!failed.isEmpty() && !update.is(UpdateState.UPDATING)) {
-      return new Verdict(
-          State.FAILED,
-          "its restart policy allows no further attempt" + lastError(failed),
-          STABLE,
-          List.of());
+    Optional<String> givenUp = givenUp();
+    if (givenUp.isPresent()) {
+      return new Verdict(State.FAILED, givenUp.get(), STABLE, List.of());
     }
-    String reason =
-        service.schedulingError() != null ? service.schedulingError() : update.waiting();
+    String reason = reason();
     if (reason == null && isGlobal() && current.isEmpty() && !hasOldTasks()) {
       reason = "waiting for a suitable node";
     }
@@ -155,7 +199,7 @@ record Rollout(
     return isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count;
   }
 
-  /** The newest task of each slot or node, except those that the leader has stopped. */
+  /** The newest task of each slot or node, except stopped ones that the leader may replace. */
   private List<Tasks.Task> replicas() {
     Map<String, Tasks.Task> newest = new TreeMap<>();
     for (Tasks.Task task : current) {
@@ -190,7 +234,7 @@ record Rollout(
   }
 
   /** The deploy's last failed task, unless it was rejected and so has no log. */
-  Optional<Tasks.Task> lastCrash() {
+  public Optional<Tasks.Task> lastCrash() {
     boolean rollback = service.updateStatus() != null && service.updateStatus().rollback();
     return (rollback ? outdated : current)
         .reversed().stream()
@@ -199,13 +243,16 @@ record Rollout(
             .filter(task -> !task.is(TaskState.REJECTED));
   }
 
+  /** The number of replicas that must run or complete. */
+  long wanted() {
+    return wanted(replicas());
+  }
+
   private long wanted(List<Tasks.Task> replicas) {
     if (isGlobal()) {
       // A stack may have an agent for nodes that this cluster lacks.
       long used =
-          Stream.concat(
-                  replicas.stream(),
-                  outdated.stream().filter(task -> task.desires(TaskState.RUNNING)))
+          Stream.concat(replicas.stream(), outdated.stream().filter(this::awaitsReplacement))
               .map(task -> "" + task.nodeId())
               .distinct()
               .count();
@@ -223,6 +270,22 @@ record Rollout(
         .orElse(1L);
   }
 
+  /** Whether an outdated task of a global service shows that its node gets a new one. */
+  private boolean awaitsReplacement(Tasks.Task task) {
+    return task.desires(TaskState.RUNNING)
+        || (isUpdating()
+            && TaskWaits.isStopping(task)
+            && node(task)
+                .filter(node -> node.spec().is(Availability.ACTIVE) && !TaskWaits.isLost(node))
+                .isPresent());
+  }
+
+  private boolean isUpdating() {
+    Services.UpdateStatus update = service.updateStatus();
+    return update != null
+        && (update.is(UpdateState.UPDATING) || update.is(UpdateState.ROLLBACK_STARTED));
+  }
+
   private boolean isGood(Tasks.Task task) {
     return isComplete(task)
         || (task.desires(TaskState.RUNNING)
@@ -235,14 +298,14 @@ record Rollout(
   }
 
   /** Whether a task fails its health check, and runs on. */
-  boolean hasUnhealthyTask() {
+  public boolean hasUnhealthyTask() {
     return current.stream().anyMatch(this::isUnhealthy);
   }
 
   /**
    * The tasks that have taken over, and run whatever their health; none while an old one serves.
    */
-  List<String> started() {
+  public List<String> started() {
     Services.UpdateStatus update = service.updateStatus();
     if (isJob() || hasOldTasks() || (update != null && update.rollback())) {
       return List.of();
@@ -266,11 +329,16 @@ record Rollout(
   }
 
   private boolean hasGivenUp(Tasks.Task task) {
-    return !isWanted(task)
-        && hasFailed(task)
-        && (has(RestartCondition.NONE)
-            || (has(RestartCondition.ON_FAILURE) && task.is(TaskState.COMPLETE))
-            || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0);
+    if (isWanted(task) || isComplete(task)) {
+      return false;
+    }
+    if (!hasFailed(task)) {
+      // The leader has stopped it, as for a drain. A global service does without that node.
+      return has(RestartCondition.NONE) && !isGlobal();
+    }
+    return has(RestartCondition.NONE)
+        || (has(RestartCondition.ON_FAILURE) && task.is(TaskState.COMPLETE))
+        || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0;
   }
 
   /** The lifetime of a task that has just failed, which its successor must exceed. */
@@ -318,7 +386,7 @@ record Rollout(
     return service.jobStatus() != null;
   }
 
-  private boolean isGlobal() {
+  boolean isGlobal() {
     return mode().filter(mode -> mode.global() != null || mode.globalJob() != null).isPresent();
   }
 

@@ -1,4 +1,4 @@
-package io.meshd.cli.stack;
+package io.meshd.cli.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
