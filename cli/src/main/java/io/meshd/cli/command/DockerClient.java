@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs Docker's programs. A simulation overrides it. */
 public class DockerClient {
   private byte @Nullable [] replayed;
+  private String lastErrors = "";
 
   /** Gives every later program these bytes in place of meshctl's standard input. */
   public void replayInput(byte[] input) {
@@ -34,12 +35,15 @@ public class DockerClient {
     // --host overrides DOCKER_HOST and DOCKER_CONTEXT, but no flag turns TLS off.
     builder.environment().keySet().removeAll(Set.of("DOCKER_TLS", "DOCKER_TLS_VERIFY"));
     try {
-      Process docker =
-          start(
-              output == null ? builder : builder.redirectOutput(ProcessBuilder.Redirect.PIPE),
-              replayed);
       if (output != null) {
+        builder.redirectOutput(ProcessBuilder.Redirect.PIPE);
+        builder.redirectError(ProcessBuilder.Redirect.PIPE);
+      }
+      Process docker = start(builder, replayed);
+      if (output != null) {
+        CompletableFuture<String> errors = CompletableFuture.supplyAsync(() -> passErrors(docker));
         docker.inputReader(StandardCharsets.UTF_8).lines().forEach(output);
+        lastErrors = errors.join();
       }
       return docker.onExit().join().exitValue();
     } catch (IOException e) {
@@ -47,6 +51,24 @@ public class DockerClient {
           "meshctl stack needs the docker client in PATH, such as the package docker-ce-cli or docker-cli: "
               + e.getMessage());
     }
+  }
+
+  /** The standard error of the last {@link #run} with an {@code output}; the user has seen it. */
+  public String lastErrors() {
+    return lastErrors;
+  }
+
+  private static String passErrors(Process docker) {
+    StringBuilder all = new StringBuilder();
+    docker
+        .errorReader(StandardCharsets.UTF_8)
+        .lines()
+        .forEach(
+            line -> {
+              System.err.println(line);
+              all.append(line).append('\n');
+            });
+    return all.toString();
   }
 
   /** The command line of {@code docker stack VERB} for the daemon at {@code host}. */

@@ -184,10 +184,11 @@ public final class StackDeploy extends CliCommand {
               deployed.onOutput(line);
               begun.set(true);
             });
-    if (code != 0 && !begun.get() && deployed.hasReadStack()) {
-      session()
-          .err()
-          .println("If this project is written for `docker compose up`, deploy it with --compose.");
+    if (code != 0
+        && !begun.get()
+        && deployed.hasReadStack()
+        && ComposeHint.helps(docker.lastErrors())) {
+      session().err().println(ComposeHint.TEXT);
     }
     if (code == 0 && !detach) {
       deployed.readSent();

@@ -108,6 +108,13 @@ class OneTerminalTest {
     assertEquals(
         "s 4", sh("DOCKER_CONTEXT=other meshctl stack ls --format '{{.Name}} {{.Services}}'"));
     assertEquals(1, meshctl("service ps -q s_web").lines().count());
+
+    String dialect =
+        "echo 'services: {a: {image: a, profiles: [b]}}' | meshctl stack deploy -c - t";
+    assertFails("deploy it with --compose", shell(dialect));
+    CommandResult missing = shell("meshctl stack deploy -c missing.yml t");
+    assertFails("missing.yml", missing);
+    assertFalse(missing.err().contains("--compose"), missing.err());
   }
 
   @Test
