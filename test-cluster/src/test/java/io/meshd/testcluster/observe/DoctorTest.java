@@ -181,6 +181,20 @@ class DoctorTest {
   }
 
   @Test
+  void serversSeeNothingOfTheChecksOfTheirPorts() {
+    awaitHealthy();
+    List<String> before = acceptedConnections();
+    awaitHealthy();
+    assertEquals(before, acceptedConnections());
+  }
+
+  private List<String> acceptedConnections() {
+    return services.running("web").stream()
+        .map(task -> services.sh(task, "awk '/^Tcp: [0-9]/ {print $7}' /proc/net/snmp"))
+        .toList();
+  }
+
+  @Test
   void reportsServiceWithoutTasksOnManagerAndWorker() {
     try {
       services.startPageServer(
