@@ -19,11 +19,11 @@ class ReplicaHostnamesTest {
       cluster.sh(
           "n1",
           """
-          meshctl service create -d --no-resolve-image --init --name member --replicas 6 \
+          meshctl service create -d --no-resolve-image --init --name member --replicas 9 \
             --network one --network two --network three busybox sleep 100000
           """);
       List<String> subnets =
-          services.awaitRunning("member", 6).stream()
+          services.awaitRunning("member", 9).stream()
               .map(task -> services.sh(task, "hostname -i | cut -d. -f1-3"))
               .distinct()
               .toList();

@@ -14,9 +14,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -61,6 +63,58 @@ final class HostsFiles {
   /** {@code order}: the container's addresses as their lines must be sorted; empty for any. */
   synchronized void joined(BoundEndpoint endpoint, List<String> order) {
     unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), false, order));
+    String taskId = endpoint.taskId();
+    if (taskId != null && order.size() > 1 && order.getFirst().equals(endpoint.address())) {
+      putFirst(taskId, order);
+    }
+  }
+
+  /**
+   * Writes the line of the first address ahead of those that the Engine has written so far. Older
+   * Engines call no EndpointOperInfo for a container that has a gateway, so Join is the last
+   * chance. The Engine then appends the same line, which does no harm.
+   */
+  private void putFirst(String taskId, List<String> order) {
+    if (!Files.isDirectory(containers)) {
+      return;
+    }
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(containers)) {
+      for (Path container : all) {
+        var _ =
+            edit(
+                container.resolve("hosts"),
+                text -> {
+                  String changed = withFirst(text, order);
+                  return changed.equals(text) || isOfTask(container, taskId) ? changed : text;
+                });
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot put {} first in /etc/hosts: {}", order.getFirst(), e.toString());
+    }
+  }
+
+  private static String withFirst(String text, List<String> order) {
+    List<String> lines = new ArrayList<>(Arrays.asList(text.split("\n", -1)));
+    for (int i = 0; i < lines.size(); i++) {
+      String[] fields = lines.get(i).split("\t", 2);
+      if (fields.length == 2 && order.contains(fields[0])) {
+        if (!fields[0].equals(order.getFirst())) {
+          lines.add(i, order.getFirst() + "\t" + fields[1]);
+        }
+        break;
+      }
+    }
+    return String.join("\n", lines);
+  }
+
+  /** Another container may have one of the addresses by {@code --add-host}. */
+  private static boolean isOfTask(Path container, String taskId) {
+    try {
+      return Files.readString(container.resolve("config.v2.json"), StandardCharsets.ISO_8859_1)
+          .contains(taskId);
+    } catch (IOException _) {
+      return false; // it was removed meanwhile
+    }
   }
 
   /** Has a joined endpoint's line commented out, as Swarm writes none for the ingress network. */
@@ -108,10 +162,12 @@ final class HostsFiles {
     corrected.remove(endpoint.id());
   }
 
-  /** Sorts the lines of these addresses among themselves; the others keep their places. */
+  /** Sorts the lines of these addresses among themselves, without repeats. Others stay. */
   private static String sorted(String text, List<String> addresses) {
     ToIntFunction<String> rank = line -> addresses.indexOf(line.split("\t", 2)[0]);
-    List<String> lines = Arrays.asList(text.split("\n", -1));
+    List<String> lines = new ArrayList<>(Arrays.asList(text.split("\n", -1)));
+    Set<String> seen = new HashSet<>();
+    lines.removeIf(line -> rank.applyAsInt(line) >= 0 && !seen.add(line));
     Iterator<String> own =
         lines.stream()
             .filter(line -> rank.applyAsInt(line) >= 0)

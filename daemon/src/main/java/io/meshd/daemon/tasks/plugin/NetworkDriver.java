@@ -273,11 +273,19 @@ final class NetworkDriver {
         network.internal() || onlyForPorts);
   }
 
-  /** In the order of the service's networks; empty for a container that is no task. */
+  /** In the order of the service's networks, without ingress; empty for a user's container. */
   private List<String> addressesOfTask(BoundEndpoint endpoint) throws IOException {
     String id = endpoint.taskId();
-    TaskRecord task = id == null ? null : overlays.state().tasks().get(id);
-    return task == null ? List.of() : task.attachments().stream().map(Attachment::address).toList();
+    ClusterState state = overlays.state();
+    TaskRecord task = id == null ? null : state.tasks().get(id);
+    List<String> addresses = new ArrayList<>();
+    for (Attachment at : task == null ? List.<Attachment>of() : task.attachments()) {
+      NetworkRecord network = state.networks().get(at.networkId());
+      if (network != null && !network.ingress()) {
+        addresses.add(at.address());
+      }
+    }
+    return addresses;
   }
 
   /**

@@ -35,6 +35,7 @@ class HostsFilesTest {
   void hostnameIsOnTheFirstNetworkWhicheverJoinsFirst(@TempDir Path root) throws IOException {
     Path file = Files.createDirectories(root.resolve("containers/box")).resolve("hosts");
     Files.writeString(file, "127.0.0.1\tlocalhost\n");
+    Files.writeString(file.resolveSibling("config.v2.json"), "t");
     HostsFiles files = new HostsFiles();
     files.setRoot(root);
     List<String> order = List.of("10.0.2.2", "10.0.1.2", "10.0.3.2");
@@ -47,5 +48,24 @@ class HostsFilesTest {
     assertEquals(
         "127.0.0.1\tlocalhost\n10.0.2.2\tbox\n10.0.1.2\tbox\n10.0.3.2\tbox\n",
         Files.readString(file));
+  }
+
+  @Test
+  void firstAddressLeadsWithoutACallAfterJoin(@TempDir Path root) throws IOException {
+    String written = "127.0.0.1\tlocalhost\n10.0.2.2\tbox\n";
+    for (String task : List.of("own", "other")) {
+      Path container = Files.createDirectories(root.resolve("containers/" + task));
+      Files.writeString(container.resolve("hosts"), written);
+      Files.writeString(container.resolve("config.v2.json"), "{\"Name\":\"/web.1." + task + "\"}");
+    }
+    HostsFiles files = new HostsFiles();
+    files.setRoot(root);
+    files.joined(
+        new BoundEndpoint("e", "n", "o", null, "own", "10.0.1.2", "", "", null, 0),
+        List.of("10.0.1.2", "10.0.2.2"));
+    assertEquals(
+        "127.0.0.1\tlocalhost\n10.0.1.2\tbox\n10.0.2.2\tbox\n",
+        Files.readString(root.resolve("containers/own/hosts")));
+    assertEquals(written, Files.readString(root.resolve("containers/other/hosts")));
   }
 }
