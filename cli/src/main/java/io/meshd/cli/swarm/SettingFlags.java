@@ -38,6 +38,13 @@ final class SettingFlags {
       description = "Dispatcher heartbeat period (ns|us|ms|s|m|h)")
   @Nullable GoDuration heartbeat;
 
+  @Option(
+      names = "--volume-wait",
+      paramLabel = "duration",
+      description =
+          "How long a task waits for a lost node that has its local volume (ns|us|ms|s|m|h) (5m in a new swarm)")
+  @Nullable GoDuration volumeWait;
+
   /** Returns the given settings by the section of the swarm's spec and their names there. */
   Map<String, Map<String, Object>> bySection() {
     Map<String, Map<String, Object>> sections = new TreeMap<>();

@@ -79,6 +79,9 @@ public final class SwarmInit extends CliCommand {
   public int run() {
     Map<String, Object> spec = new TreeMap<>(settings.bySection());
     spec.putAll(flowCache.field());
+    if (settings.volumeWait != null) {
+      spec.put(Swarm.VOLUME_WAIT, settings.volumeWait.nanos());
+    }
     String nodeId =
         init(
             new Swarm.InitRequest(

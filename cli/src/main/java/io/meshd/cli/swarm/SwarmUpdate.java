@@ -2,10 +2,12 @@ package io.meshd.cli.swarm;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.Swarm;
 import io.meshd.api.settings.ByteSize;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.GoDuration;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,7 @@ public final class SwarmUpdate extends CliCommand {
     Map<String, Map<String, Object>> changes = settings.bySection();
     if (autolock == null
         && stateLimit == null
+        && settings.volumeWait == null
         && changes.isEmpty()
         && flowCache.field().isEmpty()) {
       throw new Failure("nothing to update: specify at least one flag");
@@ -62,7 +65,17 @@ public final class SwarmUpdate extends CliCommand {
         (section, values) ->
             spec.child(section).setAll(Json.MAPPER.<ObjectNode>valueToTree(values)));
     flowCache.field().forEach(spec.root()::put);
+    GoDuration wait = settings.volumeWait;
+    if (wait != null) {
+      spec.root().put(Swarm.VOLUME_WAIT, wait.nanos());
+    }
     spec.send("");
+    // A leader of 0.7 ignores the field.
+    if (wait != null
+        && wait.nanos() != 0
+        && !SwarmSpecEdit.load(api()).root().has(Swarm.VOLUME_WAIT)) {
+      throw new Failure("--volume-wait has not changed: upgrade meshd on all managers first");
+    }
     out().println("Swarm updated.");
     if (!hadAutolock && spec.hasAutolock()) {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));

@@ -4,7 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
- * The volumes of a service whose data stays behind when a task moves to another node.
+ * The volumes and directories of a service whose data stays behind when a task moves to another
+ * node.
  *
  * @param nodes the hostnames of the nodes on which its slots last ran
  * @param movable whether its placement allows such a move
@@ -25,6 +26,9 @@ public record ServiceVolumes(
 
   /** Such as "local volume data". */
   public String text() {
+    if (names.stream().anyMatch(name -> name.startsWith("/"))) {
+      return "mounts of " + String.join(", ", names);
+    }
     return (names.size() == 1 ? "local volume " : "local volumes ") + String.join(", ", names);
   }
 

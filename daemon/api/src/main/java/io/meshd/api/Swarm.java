@@ -2,6 +2,7 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,15 @@ public final class Swarm {
                 + " on: a task's UDP socket that happens to get it has no egress")
             .formatted(port, FIRST_EPHEMERAL_PORT);
   }
+
+  /**
+   * meshd's field of the spec: nanoseconds for which a task waits for the lost node with its
+   * volume.
+   */
+  public static final String VOLUME_WAIT = "VolumeWait";
+
+  /** That of a new cluster. It covers a reboot. */
+  public static final Duration DEFAULT_VOLUME_WAIT = Duration.ofMinutes(5);
 
   /** {@code POST /swarm/init}; answered with the node's ID as a JSON string. */
   public record InitRequest(

@@ -254,6 +254,7 @@ public record Assignment(
         node.number,
         null,
         null,
+        null,
         null);
   }
 }

@@ -155,6 +155,9 @@ public final class CommandFormat {
   /** Nodes that connect a manager's user to a port of their tasks. */
   public static final int PORT_FORWARD = 16;
 
+  /** Nodes that say what their mounts hold, and the rules that keep a slot with such data. */
+  public static final int NODE_DATA = 16;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = COMPOSE_LIFE_CYCLE;
 

@@ -9,6 +9,7 @@ public enum FixedText implements Sentence {
 
   UPDATE_PULLS("update in progress, pulling the image on %s"),
   PULL_FAILED("the image cannot be pulled"),
+  NO_FIT_WITH_DATA("the new task cannot run on the node with its data"),
   /** Docker's message. */
   NETWORK_FULL("no available IPv4 addresses on this network's address pools: %s"),
   UPDATE_AWAITS_NODE(

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.ApiVersion;
 import io.meshd.api.Availability;
 import io.meshd.api.NodeRole;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param formerNumber the number before the node got a slice. Open connections still use its
  *     stand-in address
  * @param abandonedAt see {@link #abandoned}
+ * @param removedVolumes see {@link RemovedVolumes}; the oldest first, and null for none
  */
 public record NodeRecord(
     String id,
@@ -43,7 +45,8 @@ public record NodeRecord(
     @Nullable Integer number,
     @Nullable Long exclusionVersion,
     @Nullable Integer formerNumber,
-    @Nullable String abandonedAt) {
+    @Nullable String abandonedAt,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> removedVolumes) {
 
   /** Nodes with a lower number have a slice of source ports for clients' addresses. */
   public static final int SLICES = 128;
@@ -249,6 +252,7 @@ public record NodeRecord(
     public @Nullable Long exclusionVersion = NodeRecord.this.exclusionVersion;
     public @Nullable Integer formerNumber = NodeRecord.this.formerNumber;
     public @Nullable String abandonedAt = NodeRecord.this.abandonedAt;
+    public @Nullable List<String> removedVolumes = NodeRecord.this.removedVolumes;
 
     /** Builds the record with the revision's version and time. */
     public NodeRecord build(Revision revision) {
@@ -272,7 +276,8 @@ public record NodeRecord(
           number,
           exclusionVersion,
           formerNumber,
-          abandonedAt);
+          abandonedAt,
+          removedVolumes);
     }
   }
 }

@@ -75,6 +75,29 @@ public record ServiceRecord(
     return edit.build();
   }
 
+  /** The ports that a task was created with. */
+  public List<Services.PortConfig> portsOf(TaskRecord task) {
+    return isUpToDate(task) ? ports : portsBefore().getOrDefault(task.specVersion(), ports);
+  }
+
+  /** This service with the template and the ports of one of its tasks, to make another like it. */
+  public ServiceRecord asOf(TaskRecord task) {
+    Edit edit = new Edit();
+    edit.spec =
+        new Services.ServiceSpec(
+            spec.name(),
+            spec.labels(),
+            task.spec(),
+            spec.mode(),
+            spec.updateConfig(),
+            spec.rollbackConfig(),
+            spec.networks(),
+            spec.endpointSpec());
+    edit.specVersion = task.specVersion();
+    edit.ports = portsOf(task);
+    return edit.build();
+  }
+
   /** Identifies the running update or rollback by its start; null if there is none. */
   public @Nullable String runningUpdate() {
     return updateStatus != null && mayBeUpdating() ? updateStatus.startedAt() : null;

@@ -8,6 +8,7 @@ import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
+import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.WaitFor;
 import java.util.Comparator;
@@ -87,6 +88,10 @@ public record SpecGate<V>(
   private static final List<Label<ServiceSpec>> LABELS =
       List.of(
           new Label<>(CommandFormat.START_ORDER, WaitFor.KEY, spec -> !WaitFor.of(spec).isEmpty()),
+          new Label<>(
+              CommandFormat.NODE_DATA,
+              DisposableData.KEY,
+              spec -> DisposableData.isSet(spec.labels())),
           new Label<>(
               CommandFormat.COMPOSE_LIFE_CYCLE,
               ComposeLabels.PLAIN,

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.FlowCacheSetting;
 import java.time.Duration;
 import java.util.Map;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param heartbeatNanos {@code Dispatcher.HeartbeatPeriod}; null for the default
  * @param stateLimit bytes that the state may grow to; null for the default
  * @param flowCache {@code kernel}; null for off
+ * @param volumeWaitNanos how long a slot waits for the lost node with its volume; null for not at
+ *     all
  */
 public record SwarmSettings(
     Map<String, Long> raft,
@@ -23,9 +26,10 @@ public record SwarmSettings(
     long forceRotate,
     @Nullable Long heartbeatNanos,
     @Nullable Long stateLimit,
-    @Nullable String flowCache) {
+    @Nullable String flowCache,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long volumeWaitNanos) {
   public static final SwarmSettings NONE =
-      new SwarmSettings(Map.of(), Map.of(), 0, null, null, null);
+      new SwarmSettings(Map.of(), Map.of(), 0, null, null, null, null);
 
   /** Swarm's default (swarmkit manager/dispatcher). */
   public static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(5);
@@ -50,12 +54,19 @@ public record SwarmSettings(
 
   /** The lowest {@link CommandFormat} that knows these settings. */
   public int format() {
+    if (volumeWaitNanos != null) {
+      return CommandFormat.NODE_DATA;
+    }
     if (flowCache != null) {
       return CommandFormat.FLOW_CACHE;
     }
     return heartbeatNanos == null && stateLimit == null
         ? CommandFormat.SWARM_SETTINGS
         : CommandFormat.CLUSTER_LIMITS;
+  }
+
+  public Duration volumeWait() {
+    return Duration.ofNanos(Objects.requireNonNullElse(volumeWaitNanos, 0L));
   }
 
   public boolean usesKernel() {
@@ -65,6 +76,6 @@ public record SwarmSettings(
   @Nullable SwarmSettings forWorkers() {
     return flowCache == null
         ? null
-        : new SwarmSettings(Map.of(), Map.of(), 0, null, null, flowCache);
+        : new SwarmSettings(Map.of(), Map.of(), 0, null, null, flowCache, null);
   }
 }

@@ -58,6 +58,8 @@ public record TaskRecord(
    * @param listeners the number of its listening TCP ports when it last shared its slot with
    *     another task, or {@link #UNCOUNTED}; null before
    * @param health a {@link TaskHealth}; null for a task that runs only while it is healthy
+   * @param mountData a {@link MountData} for each mount of the spec, as the node has found it; null
+   *     if the spec is right
    */
   public record Status(
       TaskState state,
@@ -71,7 +73,8 @@ public record TaskRecord(
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String imageId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer listeners,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData) {
     /** A health check says that the task is ready, or its ports cannot be told from its node's. */
     public static final int UNCOUNTED = -1;
 
@@ -100,6 +103,7 @@ public record TaskRecord(
           containerId,
           imageId,
           openPorts,
+          null,
           null,
           null);
     }
@@ -176,7 +180,8 @@ public record TaskRecord(
           imageId == null ? null : cut.apply(imageId),
           openPorts,
           listeners,
-          health);
+          health,
+          mountData);
     }
 
     public Status withListeners(@Nullable Integer count) {
@@ -196,7 +201,33 @@ public record TaskRecord(
           imageId,
           openPorts,
           listeners,
-          other);
+          other,
+          mountData);
+    }
+
+    public Status withMountData(@Nullable List<String> found) {
+      return new Status(
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts,
+          listeners,
+          health,
+          found);
+    }
+
+    /** Whether the task has ended without a start, because the Engine could not mount something. */
+    public boolean couldNotMount() {
+      return (state == TaskState.FAILED || state == TaskState.REJECTED)
+          && pid == null
+          && err != null
+          && err.matches("(?is).*(mount|populate volume).*");
     }
 
     public Status withoutPorts() {
@@ -224,7 +255,8 @@ public record TaskRecord(
           imageId,
           open,
           count,
-          health);
+          health,
+          mountData);
     }
 
     public Status in(TaskState other, String since) {
@@ -240,7 +272,8 @@ public record TaskRecord(
           imageId,
           null,
           null,
-          health);
+          health,
+          mountData);
     }
   }
 

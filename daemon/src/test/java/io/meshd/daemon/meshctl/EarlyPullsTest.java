@@ -155,6 +155,6 @@ class EarlyPullsTest extends MeshctlOnSimulation {
     givenStack(web("old", "pause"));
     imageIsOnlyOn();
     givenStack(web("new", "pause"));
-    deploy(web("new", "pause")).assertFails("deploy their image again");
+    deploy(web("new", "pause")).assertFails("deploy their spec again");
   }
 }

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.TaskState;
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,7 +42,15 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"src=rows", "src=rows{{.Task.Slot}}", "src=rows,volume-driver=local"})
+  @ValueSource(
+      strings = {
+        "src=rows",
+        "src=rows{{.Task.Slot}}",
+        "src=rows,volume-driver=local",
+        "type=bind,src=/rows",
+        "src=rows,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/rows",
+        "src=rows,volume-opt=type=ext4,volume-opt=device=/dev/sdb"
+      })
   void staysThroughRoutineChanges(String mount) {
     givenDatabase("--mount dst=/rows," + mount);
     for (String flags : List.of("--args v2", "--force", "--image other")) {
@@ -72,7 +83,9 @@ class LocalVolumesTest extends MeshctlOnSimulation {
         VOLUME + ",readonly",
         VOLUME + ",volume-opt=type=nfs",
         "--mount dst=/rows",
-        "--mount type=bind,src=/rows,dst=/rows"
+        "--mount type=bind,src=/run/docker.sock,dst=/rows",
+        VOLUME + ",volume-opt=type=tmpfs",
+        VOLUME + " --label io.meshd.disposable-data=true"
       })
   void otherMountsArePlacedByLoadWithoutANote(String flags) {
     givenDatabase(flags);
@@ -217,5 +230,199 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     loseNode(2);
     pass(5);
     assertTrue(findings().contains("its local volume rows1 before"), findings());
+  }
+
+  private void crash() {
+    machine.report(simulation.at(), TaskState.FAILED, running("db").getFirst());
+  }
+
+  private void scriptOnHome(String script) {
+    Set<String> existing = machine.state().tasks().keySet();
+    simulation.scripts =
+        task ->
+            task.nodeId().equals("n2") && !existing.contains(task.id())
+                ? TaskScript.parse(script)
+                : TaskScript.of(task);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      src=rows | v1 | 0/0/0
+      src=rows | data=possibly_local | 1/0/0
+      type=bind,src=/rows | v1 | 1/0/0
+      type=bind,src=/rows,bind-create-src | v1 | 0/0/0
+      """)
+  void failingMountMovesOnlyStorageThatMayBeShared(String mount, String script, String spread) {
+    givenDatabase("--mount dst=/rows," + mount);
+    change("--args " + script);
+    scriptOnHome("unmountable");
+    crash();
+    pass(12);
+    assertEquals("0/0/0", spread("db"));
+    pass(600);
+    assertEquals(spread, spread("db"));
+  }
+
+  @Test
+  void mistypedMountMovesNothing() {
+    givenDatabase("--mount type=bind,src=/rows,dst=/rows");
+    scriptOnHome("unmountable");
+    change("--mount-add type=bind,src=/rwos,dst=/rows");
+    pass(600);
+    assertEquals(List.of(), simulation.tasks(task -> !task.nodeId().equals("n2")));
+  }
+
+  @Test
+  void nodesReportOverrulesTheSpec() {
+    givenDatabase(VOLUME);
+    change("--args data=none");
+    change("--force");
+    assertEquals(MOVED, spread("db"));
+  }
+
+  @Test
+  void readerStaysWhereItRanWhileAnotherServiceWritesThere() {
+    givenDatabase(VOLUME + ",readonly");
+    givenService("writer", VOLUME + " --constraint node.hostname==host2", "");
+    change("--force");
+    assertEquals(HOME, spread("db"));
+  }
+
+  @Test
+  void crashWithStartFirstMovesNothing() {
+    givenDatabase(VOLUME + " --update-order start-first");
+    crash();
+    pass(30);
+    assertEquals(HOME, spread("db"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      --reserve-cpu 1000 | insufficient resources
+      --publish-add mode=host,published=81,target=81 | port already in use
+      --image missing | cannot be pulled
+      """)
+  void updateThatCannotStartKeepsTheTaskAndItsSpec(String flags, String reason) {
+    givenDatabase(VOLUME);
+    givenService(
+        "holder",
+        "--constraint node.hostname==host2 --publish mode=host,published=81,target=81",
+        "");
+    simulation.pulls = (_, _) -> TaskScript.parse("rejected");
+    List<String> old = running("db");
+    run("service update --no-resolve-image --args v2 " + flags + " db")
+        .assertFails("paused", reason);
+    pass(600);
+    assertEquals(old, running("db"));
+    for (int crashes = 0; crashes < 2; crashes++) {
+      crash();
+      pass(60);
+      assertEquals(List.of(HOME, List.of("v1")), List.of(spread("db"), runningScripts("db")));
+    }
+  }
+
+  @Test
+  void updateFailsOnAPausedNodeAndACrashedTaskWaitsThere() {
+    givenDatabase(VOLUME + " --update-failure-action rollback");
+    meshctl("node update --availability pause host2");
+    change("--args v2");
+    assertTrue(
+        meshctl("service inspect --format {{.UpdateStatus.Message}} db")
+            .contains("host2: it is paused"));
+    assertEquals(List.of("v1"), runningScripts("db"));
+    crash();
+    pass(3600);
+    run("service ps --no-trunc db")
+        .assertPrints("it is paused; to move without its data, drain that node");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--mount dst=/rows;src=rows, " + HOME,
+    "--mount dst=/rows;src=other, " + MOVED,
+    "--mount dst=/rows;src=rows --constraint node.hostname!=host2, " + MOVED
+  })
+  void newServiceReturnsToTheVolumeOfARemovedOne(String flags, String spread) {
+    givenDatabase(VOLUME);
+    meshctl("service rm db");
+    simulation.newLeader();
+    givenService("db", flags.replace(';', ','), "");
+    assertEquals(spread, spread("db"));
+    assertEquals(
+        flags.contains("constraint"), findings().contains("is still on host2"), findings());
+  }
+
+  @Test
+  void memoryOfRemovedVolumesIsBounded() {
+    givenService("db", "--replicas 300 --constraint node.hostname==host2 " + VOLUME, "");
+    meshctl("service rm db");
+    assertEquals(
+        256,
+        Objects.requireNonNull(
+                Objects.requireNonNull(machine.state().nodes().get("n2")).removedVolumes())
+            .size());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      src=rows | 290 | 0/1/0
+      src=rows | 310 | 1/0/0
+      type=bind,src=/rows | 5 | 1/0/0
+      """)
+  void onlyCertainlyLocalDataWaitsForALostNode(String mount, int seconds, String spread) {
+    givenDatabase("--mount dst=/rows," + mount);
+    assertEquals(!mount.contains("bind"), findings().contains("--volume-wait"));
+    meshctl("swarm update --volume-wait 5m");
+    assertFalse(findings().contains("--volume-wait"));
+    loseNode(2);
+    pass(seconds);
+    returnNode(2);
+    pass(30);
+    assertEquals(spread, spread("db"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "node update --availability drain host2",
+        "node rm host2",
+        "swarm update --volume-wait 0"
+      })
+  void operatorEndsTheWait(String command) {
+    givenDatabase(VOLUME);
+    meshctl("swarm update --volume-wait 1h");
+    loseNode(2);
+    pass(60);
+    run("service ps --no-trunc db")
+        .assertPrints("which has its volume: it is down; it moves without its data at");
+    meshctl(command);
+    pass(5);
+    assertEquals(
+        1, simulation.tasks(task -> task.serviceName().equals("db") && task.running()).size());
+  }
+
+  @Test
+  void forcedUpdateSaysWhyItSpreadsNothing() {
+    loseNode(1);
+    loseNode(3);
+    givenService("db", "--replicas 2 " + VOLUME, "");
+    returnNode(1);
+    String warning = run("service update -d --force db").err();
+    assertTrue(
+        Stream.of("local volume rows", "rebalance --force db", "disposable-data")
+            .allMatch(warning::contains),
+        warning);
+    pass(60);
+    change("--force --label-add io.meshd.disposable-data=true");
+    assertEquals("1/1/0", spread("db"));
   }
 }

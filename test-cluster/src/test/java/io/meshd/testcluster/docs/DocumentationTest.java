@@ -46,6 +46,7 @@ class DocumentationTest {
           Map.entry("n1# meshctl node update --label-add db", SHOP),
           Map.entry("n1# meshctl service logs --tail 10 shop", SHOP),
           Map.entry("n1# sed -i s/Hello", SHOP),
+          Map.entry("n1# meshctl service scale store=0", "NodeDataTest: has that service"),
           Map.entry("ufw allow", GUESTS),
           Map.entry("firewall-cmd", GUESTS),
           Map.entry("n3# nft -f nftables.conf", SHOP),

@@ -135,7 +135,9 @@ final class LifeCycle {
           MountSettings.add(service, "volume", target)
               .put("Source", MountSettings.anonymousName(service, target));
       stack.label(mount.putObject("VolumeOptions"));
-      service.imageVolumes.add(target);
+      if (!service.hasDisposableData()) {
+        service.imageVolumes.add(target);
+      }
     }
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));

@@ -1,21 +1,18 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.MountData;
 import io.meshd.api.settings.ByteSize;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.api.settings.LabelKeys;
 import java.util.List;
-import java.util.Set;
 
 /** Translates a service's {@code volumes} and {@code tmpfs}. */
 record MountSettings(
     PlannedService service, Setting volumes, ComposeProject project, ExistingStack stack) {
   /** Ends the name of the volume that stands for an anonymous one, which each replica has. */
   static final String PER_REPLICA = "{{.Task.Slot}}";
-
-  private static final Set<String> NETWORK_FILE_SYSTEMS =
-      Set.of("nfs", "nfs4", "cifs", "smb3", "ceph");
 
   void translate() {
     for (Setting entry : service.file.get("volumes").items()) {
@@ -108,8 +105,8 @@ record MountSettings(
     if (!declared.get("external").flag(false)) {
       stack.label(options);
     }
-    if (driver.equals("local")
-        && !NETWORK_FILE_SYSTEMS.contains(declared.get("driver_opts").get("type").text())) {
+    if (!MountData.isRemote(driver, declared.get("driver_opts").get("type").text())
+        && !service.hasDisposableData()) {
       service.localNeeds.add("volume " + (declared.exists() ? name : "at " + target));
     }
   }

@@ -5,11 +5,14 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.api.settings.DisposableData;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +35,9 @@ final class PlannedService {
   /** What it uses of one node, such as "volume shop_data". */
   final Set<String> localNeeds = new LinkedHashSet<>();
 
-  /** The VOLUMEs of its image for which the deploy has added a mount. */
+  /**
+   * The VOLUMEs of its image for which the deploy has added a mount, unless they are disposable.
+   */
   final Set<String> imageVolumes = new TreeSet<>();
 
   /** Whether it has Compose's life cycle; {@link LifeCycle} decides that. */
@@ -91,6 +96,13 @@ final class PlannedService {
     return likeCompose
         && !deployed.isMissingNode()
         && !deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
+  }
+
+  boolean hasDisposableData() {
+    return DisposableData.isSet(
+        labels()
+            .propertyStream()
+            .collect(Collectors.toMap(Map.Entry::getKey, label -> label.getValue().asText())));
   }
 
   boolean isGlobal() {

@@ -88,6 +88,7 @@ public final class LabelKeys {
         && !isMeshds(key)
         && (lower.endsWith(FloatingConstraints.KEY.substring(PREFIX.length()))
             || lower.endsWith(WaitFor.KEY.substring(PREFIX.length()))
+            || lower.endsWith(DisposableData.KEY.substring(PREFIX.length()))
             || lower.endsWith(DrainTimeout.KEY.substring(PREFIX.length()))
             || lower.endsWith(DEFAULT_POLICY.substring(PREFIX.length()))
             || Arrays.stream(ServiceSetting.values())
@@ -110,6 +111,9 @@ public final class LabelKeys {
     }
     if (key.contains("wait") || key.contains("depend")) {
       return "the nearest valid key is " + WaitFor.KEY;
+    }
+    if (key.contains("dispos")) {
+      return "the nearest valid key is " + DisposableData.KEY;
     }
     if (key.contains("drain")) {
       return "the nearest valid key is " + DrainTimeout.KEY;

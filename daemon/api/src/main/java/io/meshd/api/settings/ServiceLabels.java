@@ -86,6 +86,10 @@ public final class ServiceLabels {
       var _ = value(key, text, SettingValues::duration);
       return;
     }
+    if (LabelKeys.is(key, DisposableData.KEY)) {
+      var _ = value(key, text, SettingValues::flag);
+      return;
+    }
     if (LabelKeys.is(key, WaitFor.KEY)) {
       var _ = value(key, text, WaitFor::parse);
       return;

@@ -155,4 +155,10 @@ public final class SettingValues {
       throw new IllegalArgumentException(allowed);
     }
   }
+
+  static boolean flag(String text) {
+    String word = LabelKeys.canonical(text);
+    require(TRUE.contains(word) || FALSE.contains(word), "use true or false");
+    return TRUE.contains(word);
+  }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Json;
+import io.meshd.api.MountData;
 import io.meshd.api.Nodes;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services.PortConfig;
@@ -39,6 +40,8 @@ public final class NodeInput {
   private static final int LAST_PORT = 65_535;
   private static final Pattern OPEN_PORT = Pattern.compile("[0-9]{1,5}/(tcp|udp)");
   private static final Instant LAST_TIME = Instant.parse("9999-01-01T00:00:00Z");
+
+  private static final int MAX_MOUNTS = 100;
 
   private NodeInput() {}
 
@@ -94,6 +97,7 @@ public final class NodeInput {
   static TaskRecord.Status status(TaskRecord.Status sent, Instant now) {
     List<PortConfig> ports = sent.hostPorts();
     List<String> open = sent.openPorts();
+    List<String> data = sent.mountData();
     return new TaskRecord.Status(
         sent.state(),
         isTime(sent.timestamp()) ? sent.timestamp() : Times.format(now),
@@ -108,7 +112,12 @@ public final class NodeInput {
         text(sent.imageId(), MAX_NAME),
         open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList(),
         sent.listeners(),
-        ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health());
+        ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health(),
+        data == null
+                || data.size() > MAX_MOUNTS
+                || data.stream().anyMatch(one -> ApiEnum.find(MountData.values(), one) == null)
+            ? null
+            : data);
   }
 
   static ImagePull.Result pull(ImagePull.Result sent) {

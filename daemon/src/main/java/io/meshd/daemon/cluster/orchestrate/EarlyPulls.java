@@ -88,18 +88,15 @@ final class EarlyPulls {
     return false;
   }
 
-  /** Follows a {@link #failure}. Until a rollback, a task that crashes gets the missing image. */
+  /** Follows a {@link #failure}. */
   String advice() {
     Services.ServiceSpec previous = service.previousSpec();
-    // After a repeated deploy, a rollback leads to the same image.
+    // After a repeated deploy, a rollback leads to the same spec.
     boolean repeated =
-        previous != null
-            && Objects.equals(
-                previous.taskTemplate().containerSpec().image(),
-                service.spec().taskTemplate().containerSpec().image());
-    return "; the old tasks keep running but cannot be replaced, so "
+        previous != null && previous.taskTemplate().equals(service.spec().taskTemplate());
+    return "; the old tasks keep running: correct the service, or "
         + (repeated
-            ? "deploy their image again"
+            ? "deploy their spec again"
             : "run `meshctl service rollback " + service.name() + "`");
   }
 

@@ -185,10 +185,10 @@ final class NodePicker {
           takePorts(ports, task.nodeId());
         } else if (ServiceSpecs.onHostNetwork(task.spec())) {
           List<Services.PortConfig> opened =
-              service == null ? removedPorts.of(task) : portsOf(task, service);
+              service == null ? removedPorts.of(task) : service.portsOf(task);
           takePorts(fixedHostPorts(opened), task.nodeId());
         } else if (service != null && task.status().state() != TaskState.RUNNING) {
-          takePorts(fixedHostPorts(service.ports()), task.nodeId());
+          takePorts(fixedHostPorts(service.portsOf(task)), task.nodeId());
         }
       }
     }
@@ -199,13 +199,6 @@ final class NodePicker {
     ports.forEach(
         port ->
             hostPorts().computeIfAbsent(portKey(nodeId, port), key -> new ArrayList<>()).add(port));
-  }
-
-  /** The ports that a task was created with. */
-  static List<Services.PortConfig> portsOf(TaskRecord task, ServiceRecord service) {
-    return service.isUpToDate(task)
-        ? service.ports()
-        : service.portsBefore().getOrDefault(task.specVersion(), service.ports());
   }
 
   private static List<Services.PortConfig> fixedHostPorts(List<Services.PortConfig> ports) {
@@ -340,6 +333,44 @@ final class NodePicker {
                 Set.of(),
                 old.nodeId()))
         .toList();
+  }
+
+  /**
+   * Why the node could not take the service's new task once that one has ended; null if it could.
+   */
+  @Nullable String obstacleInPlaceOf(TaskRecord old, ServiceRecord service, NodeRecord node) {
+    Demand demand = demand(service, service.spec().taskTemplate());
+    List<Services.PortConfig> own =
+        fixedHostPorts(Objects.requireNonNullElse(old.status().hostPorts(), service.portsOf(old)));
+    Demand added =
+        new Demand(
+            service,
+            demand.task,
+            demand.reserved,
+            demand.genericResources,
+            demand.networks,
+            demand.hostPorts.stream()
+                .filter(
+                    port ->
+                        own.stream().noneMatch(held -> portKey("", held).equals(portKey("", port))))
+                .toList(),
+            demand.plugins,
+            demand.gate,
+            demand.engineFeature);
+    loads.change(old, null);
+    try {
+      // A node that restarts its daemon is back soon.
+      return obstacle(added, node.withStatus(NodeRecord.NodeState.READY))
+          .map(found -> Obstacle.explain(Map.of(found, 1L), demand.gate, demand.engineFeature))
+          .orElse(null);
+    } finally {
+      loads.change(null, old);
+    }
+  }
+
+  /** See {@link RecentFailures#mountFailures}. */
+  int mountFailures(TaskRecord task, NodeRecord node) {
+    return recentFailures.mountFailures(task, node.id());
   }
 
   /** See {@link RecentFailures#rejectedBy}. */

@@ -146,18 +146,24 @@ final class Plan {
   }
 
   void create(Slot slot, NodePicker.Choice choice) {
-    var _ = newTask(slot.newest() == null ? Step.ADD : Step.REPLACE, slot, choice);
+    createLike(null, slot, choice);
+  }
+
+  /** {@code model}: see {@link SlotPlacement#model}. */
+  void createLike(@Nullable TaskRecord model, Slot slot, NodePicker.Choice choice) {
+    var _ = newTask(slot.newest() == null ? Step.ADD : Step.REPLACE, slot, choice, model);
   }
 
   /** Creates a pending task of a global service. */
   void create(Slot slot, NodePicker.Choice choice, AwaitedNode awaited) {
-    String id = newTask(Step.ADD, slot, choice);
+    String id = newTask(Step.ADD, slot, choice, null);
     if (id != null) {
       reportPending(id, awaited.message(), choice.why());
     }
   }
 
-  private @Nullable String newTask(Step step, Slot slot, NodePicker.Choice choice) {
+  private @Nullable String newTask(
+      Step step, Slot slot, NodePicker.Choice choice, @Nullable TaskRecord model) {
     if (!accepts(step)) {
       return null;
     }
@@ -165,7 +171,13 @@ final class Plan {
     creates
         .computeIfAbsent(step, key -> new ArrayList<>())
         .add(
-            new Command.NewTask(id, slot.number, choice.nodeId(), TaskState.RUNNING, choice.why()));
+            new Command.NewTask(
+                id,
+                slot.number,
+                choice.nodeId(),
+                TaskState.RUNNING,
+                choice.why(),
+                model == null ? null : model.id()));
     return id;
   }
 

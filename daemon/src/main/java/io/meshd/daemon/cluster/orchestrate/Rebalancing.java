@@ -7,6 +7,7 @@ import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -45,7 +46,7 @@ public final class Rebalancing {
             .toList();
   }
 
-  /** Why no task of the service may move, or null. {@code force} allows writable mounts. */
+  /** Why no task of the service may move, or null. {@code force} lets them leave their data. */
   public @Nullable String obstacle(boolean force) {
     Services.ServiceSpec spec = service.spec();
     if (!ServiceSpecs.mode(spec).equals("replicated")) {
@@ -68,7 +69,7 @@ public final class Rebalancing {
     if (slots.size() < 2) {
       return "it has fewer than two running tasks";
     }
-    return ServiceSpecs.writesToMounts(spec.taskTemplate()) && !force
+    return LocalVolumes.holdAnySlot(state, service) && !force
         ? "it has a writable mount, whose data would stay behind (to move it anyway, name it and add --force)"
         : null;
   }
@@ -152,7 +153,7 @@ public final class Rebalancing {
     for (Move move : moves) {
       VolumeHome home = service.homes().get(move.task.slot());
       if (home != null) {
-        released.put(move.task.slot(), new VolumeHome(home.nodeId(), home.left(), move.task.id()));
+        released.put(move.task.slot(), home.released(move.task.id()));
       }
     }
     return released.isEmpty()

@@ -54,7 +54,7 @@ final class RemovedPorts implements StateListener {
   private void note(TaskRecord task, Map<String, ServiceRecord> removed) {
     ServiceRecord service = removed.get(task.serviceId());
     if (service != null && ServiceSpecs.onHostNetwork(task.spec())) {
-      ports.put(task.id(), NodePicker.portsOf(task, service));
+      ports.put(task.id(), service.portsOf(task));
     }
   }
 

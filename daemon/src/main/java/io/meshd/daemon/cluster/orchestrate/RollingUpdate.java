@@ -6,7 +6,6 @@ import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.FixedText;
-import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -53,6 +52,7 @@ final class RollingUpdate {
   private final UpdatedTasks updated;
   private final Succession succession;
   private final EarlyPulls pulls;
+  private final HomeFit fit;
 
   /**
    * @param create creates a task for a slot
@@ -64,6 +64,7 @@ final class RollingUpdate {
       UpdatedTasks updated,
       Succession succession,
       EarlyPulls pulls,
+      HomeFit fit,
       Consumer<Slot> create) {
     this.service = service;
     this.plan = plan;
@@ -72,6 +73,7 @@ final class RollingUpdate {
     this.updated = updated;
     this.succession = succession;
     this.pulls = pulls;
+    this.fit = fit;
     Services.UpdateConfig chosen = service.updateConfig();
     config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
   }
@@ -98,7 +100,7 @@ final class RollingUpdate {
     boolean notStarted = shown == null || shown.state() == null || shown.state().isEmpty();
     if (slots.stream().noneMatch(this::needsUpdate)) {
       if (active) {
-        explainWait();
+        explainWait(null);
         complete(slots);
       } else if (notStarted && changesEndpoint()) {
         plan.updateStatus(service, UpdateState.UPDATING, IN_PROGRESS);
@@ -118,13 +120,19 @@ final class RollingUpdate {
         parallelism == 0
             ? replaceable.size()
             : parallelism - slots.stream().filter(this::busy).count();
+    String unfit =
+        replaceable.stream()
+            .flatMap(slot -> Stream.ofNullable(fit.obstacle(slot)))
+            .findFirst()
+            .orElse(null);
     replaceable.stream()
+        .filter(slot -> unfit == null || fit.obstacle(slot) == null)
         .sorted(order())
         .limit(Math.max(0, free))
         .filter(pulls::isReady)
         .forEach(this::replace);
     pulls.ask();
-    explainWait();
+    explainWait(unfit == null ? pulls.progress() : IN_PROGRESS + ", but " + unfit);
   }
 
   /** Whether the pause was for unhealthy tasks, which have all become healthy since. */
@@ -136,15 +144,15 @@ final class RollingUpdate {
             .allMatch(first -> first != null && first.status().reports(TaskHealth.HEALTHY));
   }
 
-  /** Says that the update waits for a pull, or takes back a reason that no longer holds. */
-  private void explainWait() {
+  /** Says why the update waits, or takes back a reason that no longer holds. */
+  private void explainWait(@Nullable String progress) {
     Services.UpdateStatus shown = service.updateStatus();
     String message = shown == null ? null : shown.message();
-    if (pulls.progress() != null
+    if (progress != null
         || FixedText.UPDATE_AWAITS_SERVICE.matches(message)
         || FixedText.UPDATE_PULLS.matches(message)
-        || ImagePull.failureIn(shown) != null) {
-      plan.explain(service, Objects.requireNonNullElse(pulls.progress(), IN_PROGRESS));
+        || HomeFit.causeIn(shown) != null) {
+      plan.explain(service, Objects.requireNonNullElse(progress, IN_PROGRESS));
     }
   }
 
@@ -368,8 +376,8 @@ final class RollingUpdate {
     }
     if (elapsed) {
       // No task has this error, so the message keeps it.
-      String noImage = ImagePull.failureIn(update);
-      String cause = noImage == null ? "" : "; the update failed because " + noImage;
+      String obstacle = HomeFit.causeIn(update);
+      String cause = obstacle == null ? "" : "; the update failed because " + obstacle;
       plan.updateStatus(
           service,
           service.rolledBack() ? UpdateState.ROLLBACK_COMPLETED : UpdateState.COMPLETED,
@@ -394,9 +402,15 @@ final class RollingUpdate {
         failed.add(first);
       }
     }
-    List<String> noImage =
-        slots.stream().flatMap(slot -> Stream.ofNullable(pulls.failure(slot))).toList();
-    int failures = failed.size() + noImage.size();
+    List<String> notBegun =
+        slots.stream()
+            .flatMap(
+                slot ->
+                    Optional.ofNullable(pulls.failure(slot))
+                        .or(() -> Optional.ofNullable(fit.failure(slot)))
+                        .stream())
+            .toList();
+    int failures = failed.size() + notBegun.size();
     double maxRatio = config.maxFailureRatio() == null ? 0 : config.maxFailureRatio();
     if (failures == 0 || (double) failures / all <= maxRatio) {
       return false;
@@ -404,7 +418,7 @@ final class RollingUpdate {
     failed.sort(plan.newestFirst());
     String cause =
         failed.isEmpty()
-            ? "because " + noImage.getFirst()
+            ? "because " + notBegun.getFirst()
             : failed.getFirst().status().reports(TaskHealth.UNHEALTHY)
                 ? "because task " + failed.getFirst().id() + " is unhealthy"
                 : "due to failure or early termination of task " + failed.getFirst().id();

@@ -53,6 +53,7 @@ final class ServiceTasks {
   private final VolumeHomes homes;
   private final SlotPlacement placement;
   private final EarlyPulls pulls;
+  private final HomeFit fit;
 
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
@@ -75,6 +76,7 @@ final class ServiceTasks {
     this.homes = new VolumeHomes(state, service, plan);
     this.placement = new SlotPlacement(state, service, picker, plan, homes);
     this.pulls = new EarlyPulls(state, service, plan, placement);
+    this.fit = new HomeFit(service, plan, picker, homes);
     this.slotBuilder = new SlotBuilder(state, service, plan, placement);
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
@@ -136,7 +138,7 @@ final class ServiceTasks {
                 slot -> homes.required(slot) == null)) // those with no choice first
         .forEach(this::create);
     schedule(bySlot.values());
-    new RollingUpdate(service, plan, starts, updated, succession, pulls, this::create)
+    new RollingUpdate(service, plan, starts, updated, succession, pulls, fit, this::create)
         .advance(bySlot.values(), startWait.ofUpdate());
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
@@ -154,7 +156,9 @@ final class ServiceTasks {
   }
 
   private void create(Slot slot) {
-    plan.create(slot, pickWithAddresses(slot, service.spec().taskTemplate(), slot.live));
+    TaskRecord model = placement.model(slot);
+    Services.TaskSpec spec = model == null ? service.spec().taskTemplate() : model.spec();
+    plan.createLike(model, slot, pickWithAddresses(slot, spec, slot.live));
     slot.created = true;
   }
 
@@ -283,6 +287,7 @@ final class ServiceTasks {
             updated,
             succession,
             pulls,
+            fit,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
         .advance(inUse, startWait.ofUpdate());
     // Tasks are left if their node is not eligible any more, or no update waits for it.
@@ -457,6 +462,7 @@ final class ServiceTasks {
     Predicate<TaskRecord> stays =
         task ->
             (slot.finished() && task.equals(slot.newest()))
+                || task.equals(placement.model(slot))
                 || task.equals(first)
                 || task.equals(replaced);
     history.trim(slot.tasks, stays);

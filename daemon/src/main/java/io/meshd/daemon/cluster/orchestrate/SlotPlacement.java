@@ -3,12 +3,16 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.Times;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * volumes, and avoids nodes that have rejected it or cannot get its image.
  */
 final class SlotPlacement {
-  /** Covers a restart of the node's Engine or of its meshd. */
-  private static final Duration VOLUME_WAIT = Duration.ofMinutes(2);
+  /** In a row, after which a slot tries whether other nodes have its storage. */
+  private static final int MOUNT_FAILURES = 3;
 
   private final ClusterState state;
   private final ServiceRecord service;
@@ -43,43 +47,69 @@ final class SlotPlacement {
 
   /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set)}. */
   NodePicker.Choice pick(Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
-    // A rollback may have start-first, although the service's updates do not.
+    TaskRecord model = model(slot);
+    ServiceRecord version = model == null ? service : service.asOf(model);
+    // Beside an old task, as with start-first, it would be a second writer there.
     boolean alone = slot.live.stream().allMatch(other -> other.nodeId().isEmpty());
     NodeRecord home = alone ? homes.required(slot) : null;
-    if (home != null) {
-      NodePicker.Choice there = picker.pick(service, task, home);
-      if (!there.nodeId().isEmpty()) {
-        return there;
-      }
-      if (!hasWaitedLongEnough(slot, home)) {
-        return new NodePicker.Choice(
-            "",
-            "waiting for node %s, which has its volume: %s%s"
-                .formatted(
-                    home.hostname(),
-                    home.active() ? there.why() : "it is paused",
-                    fitsPlatform(home) && LocalVolumes.isMovable(state, service)
-                        ? "; after two minutes the task may move without its data"
-                        : ""));
-      }
-    }
     Set<String> avoided = new HashSet<>(rejectedBy(slot));
+    if (home != null && hasLostStorage(slot, home)) {
+      avoided.add(home.id());
+    } else if (home != null) {
+      NodePicker.Choice there = picker.pick(version, task, home);
+      return there.nodeId().isEmpty()
+          ? new NodePicker.Choice("", explainWait(slot, home, there))
+          : there;
+    }
     service.pulls().keySet().stream()
         .filter(id -> EarlyPulls.hasFailed(service, id))
         .forEach(avoided::add);
-    return picker.pick(service, task, leaving, avoided);
+    return picker.pick(version, task, leaving, avoided);
   }
 
-  /** Never for an image of the wrong platform, since an error of the image must not lose data. */
-  private boolean hasWaitedLongEnough(Slot slot, NodeRecord home) {
-    return !slot.live.isEmpty()
-        && fitsPlatform(home)
-        && plan.hasPassed(plan.time(slot.live.getFirst().createdAt()).plus(VOLUME_WAIT));
+  /**
+   * The task whose spec the slot's next one gets, because the service's is known not to start; null
+   * if it gets the service's.
+   */
+  @Nullable TaskRecord model(Slot slot) {
+    TaskRecord newest = slot.newest();
+    return newest != null
+            && !service.isUpToDate(newest)
+            && service.updatePaused()
+            && HomeFit.causeIn(service.updateStatus()) != null
+            && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA
+        ? newest
+        : null;
   }
 
-  private boolean fitsPlatform(NodeRecord node) {
-    return ImagePlatforms.include(
-        service.spec().taskTemplate().placement(), node.description().platform());
+  private boolean hasLostStorage(Slot slot, NodeRecord home) {
+    TaskRecord last = slot.lastPlaced();
+    return last != null
+        && last.status().couldNotMount()
+        && picker.mountFailures(last, home) >= MOUNT_FAILURES
+        && homes.mayLeaveFailingMounts(slot);
+  }
+
+  private String explainWait(Slot slot, NodeRecord home, NodePicker.Choice there) {
+    Duration wait = homes.waitFor(home, slot);
+    picker
+        .watchEverything(); // the wait also depends on the cluster's settings, and on other
+                            // services
+    String why =
+        home.status() == NodeRecord.NodeState.DOWN
+            ? "it is down"
+            : home.active() ? there.why() : "it is paused";
+    String limit =
+        wait == null
+            ? "to move without its data, drain that node"
+            : "it moves without its data at %s, or when that node is drained"
+                .formatted(
+                    Times.parse(home.updatedAt(), Instant.EPOCH)
+                        .plus(wait)
+                        .truncatedTo(ChronoUnit.SECONDS));
+    return "waiting for node %s, which has its volume: %s%s"
+        .formatted(
+            home.hostname(), why, LocalVolumes.isMovable(state, service) ? "; " + limit : "");
   }
 
   /** The nodes that the replacement of a running task may get, the most likely first. */

@@ -6,20 +6,25 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.LocalVolumes;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RemovedVolumes;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -35,22 +40,29 @@ final class VolumeHomes {
   /** Slots in one command; the next decision records the rest. */
   private static final int MAX_CHANGES = 100;
 
+  /** A node without an Engine is lost after this time, which covers an upgrade of Docker. */
+  private static final Duration ENGINE_WAIT = Duration.ofMinutes(2);
+
   private final ClusterState state;
   private final ServiceRecord service;
   private final Plan plan;
   private final boolean applies;
+
+  /** Made when the first slot without a home needs it. */
+  private @Nullable RemovedVolumes removed;
 
   VolumeHomes(ClusterState state, ServiceRecord service, Plan plan) {
     this.state = state;
     this.service = service;
     this.plan = plan;
     applies =
-        LocalVolumes.concern(service) && CommandFormat.agreed(state) >= CommandFormat.VOLUME_HOMES;
+        LocalVolumes.areTracked(service)
+            && CommandFormat.agreed(state) >= CommandFormat.VOLUME_HOMES;
   }
 
-  /** Whether the service's slots return to their nodes. */
+  /** Whether the service's slots have data of their own making to return to. */
   boolean hold() {
-    return applies && !ServiceSpecs.startsFirst(service.spec());
+    return applies && !LocalVolumes.names(service).isEmpty();
   }
 
   /**
@@ -81,10 +93,10 @@ final class VolumeHomes {
 
   /**
    * The node that the slot's next task must get; null if any will do. That is so if the node is
-   * down, drained or excluded, and with start-first, where two tasks would write to one volume.
+   * lost, or a person has asked for a move: by a drain, a constraint or a rebalancing.
    */
   @Nullable NodeRecord required(Slot slot) {
-    VolumeHome home = hold() ? present(slot) : null;
+    VolumeHome home = applies ? present(slot) : null;
     TaskRecord last = slot.lastPlaced();
     if (home == null
         || (last != null
@@ -94,13 +106,51 @@ final class VolumeHomes {
       return null;
     }
     NodeRecord node = state.nodes().get(home.nodeId());
-    Services.TaskSpec task = service.spec().taskTemplate();
-    return node != null
-            && node.status() != NodeRecord.NodeState.DOWN
-            && !node.drained()
-            && !isExcluded(node, task)
-        ? node
-        : null;
+    if (node == null
+        || node.drained()
+        || node.is(NodeCondition.LEFT)
+        || isExcluded(node, service.spec().taskTemplate())
+        || !LocalVolumes.hold(state, service, home)) {
+      return null;
+    }
+    Duration wait = waitFor(node, slot);
+    // Not by the clock for no wait at all: another leader's may have been ahead.
+    return wait != null && (wait.isZero() || plan.hasPassed(plan.time(node.updatedAt()).plus(wait)))
+        ? null
+        : node;
+  }
+
+  /** How long after its last change the slot gives up its node; null while that node works. */
+  @Nullable Duration waitFor(NodeRecord node, Slot slot) {
+    VolumeHome home = present(slot);
+    Duration lost =
+        home != null && LocalVolumes.areCertainAndOwn(service, home)
+            ? SwarmSettings.of(state).volumeWait()
+            : Duration.ZERO;
+    if (node.status() == NodeRecord.NodeState.DOWN) {
+      return lost;
+    }
+    return node.runsContainers() || !ServiceSpecs.container(service.spec())
+        ? null
+        : ENGINE_WAIT.plus(lost);
+  }
+
+  /**
+   * Whether errors of the mounts may move the slot: its storage may be shared, has worked as the
+   * spec names it now, and would not be a new, empty directory elsewhere.
+   */
+  boolean mayLeaveFailingMounts(Slot slot) {
+    VolumeHome home = present(slot);
+    Map<String, String> worked = home == null ? null : home.mounts();
+    return home != null
+        && worked != null
+        && !LocalVolumes.areCertain(service, home)
+        && LocalVolumes.on(service, home)
+            .allMatch(
+                mount ->
+                    worked.containsKey(String.valueOf(mount.source()))
+                        && (mount.bindOptions() == null
+                            || !Boolean.TRUE.equals(mount.bindOptions().createMountpoint())));
   }
 
   /** A node has no engine labels while its Engine restarts. */
@@ -120,25 +170,43 @@ final class VolumeHomes {
    * history is trimmed, so it counts only if nothing is stored, as after an upgrade.
    */
   private @Nullable VolumeHome present(Slot slot) {
-    VolumeHome stored = service.homes().get(slot.number);
     List<TaskRecord> writers = slot.tasks.stream().filter(VolumeHomes::mayHaveWritten).toList();
-    Optional<String> nodeId =
+    Optional<String> running =
         writers.reversed().stream().filter(TaskRecord::wanted).map(TaskRecord::nodeId).findFirst();
-    if (stored != null) {
-      return nodeId
-          .filter(id -> !id.equals(stored.nodeId()))
-          .map(id -> stored.movedTo(id, plan.now()))
-          .orElse(stored);
+    VolumeHome stored = service.homes().get(slot.number);
+    if (stored == null) {
+      String first =
+          Objects.requireNonNullElse(
+              ofRemovedService(slot),
+              running.orElse(writers.isEmpty() ? "" : writers.getFirst().nodeId()));
+      if (first.isEmpty()) {
+        return null;
+      }
+      stored = new VolumeHome(first, Map.of(), null, null);
     }
-    return writers.isEmpty()
-        ? null
-        : new VolumeHome(nodeId.orElse(writers.getFirst().nodeId()), Map.of(), null);
+    String nodeId = running.orElse(stored.nodeId());
+    VolumeHome home = nodeId.equals(stored.nodeId()) ? stored : stored.movedTo(nodeId, plan.now());
+    return writers.stream()
+        .filter(
+            task ->
+                task.nodeId().equals(nodeId)
+                    && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA)
+        .findFirst()
+        .map(home::withMountsOf)
+        .orElse(home);
+  }
+
+  private @Nullable String ofRemovedService(Slot slot) {
+    RemovedVolumes known = removed == null ? new RemovedVolumes(state) : removed;
+    removed = known;
+    return known.find(service, slot.number);
   }
 
   private static boolean mayHaveWritten(TaskRecord task) {
     TaskRecord.Status status = task.status();
     return (status.started() || status.pid() != null || status.exitCode() != null)
-        && !LocalVolumes.of(task.spec()).isEmpty();
+        && !status.couldNotMount()
+        && !ServiceSpecs.mounts(task.spec()).isEmpty();
   }
 
   /** Logs the moves that a command has just recorded in this state. */

@@ -34,33 +34,32 @@ public final class RequestShapes {
   /** The spec of {@code swarm init} and {@code swarm update}, which has no record. */
   public static final Fields SWARM_SPEC =
       new Fields(
-          Map.of(
-              "Name",
-              Leaf.VALUE,
-              "Labels",
-              Leaf.VALUE,
-              "StateLimit",
-              Leaf.VALUE,
-              "FlowCache",
-              Leaf.VALUE,
-              "Orchestration",
-              values("TaskHistoryRetentionLimit"),
-              "Raft",
-              values(
-                  "SnapshotInterval",
-                  "KeepOldSnapshots",
-                  "LogEntriesForSlowFollowers",
-                  "ElectionTick",
-                  "HeartbeatTick"),
-              "Dispatcher",
-              values("HeartbeatPeriod"),
-              "CAConfig",
-              values(
-                  "NodeCertExpiry", "ExternalCAs", "SigningCACert", "SigningCAKey", "ForceRotate"),
-              "TaskDefaults",
-              values("LogDriver"),
-              "EncryptionConfig",
-              values("AutoLockManagers")));
+          Map.ofEntries(
+              Map.entry("Name", Leaf.VALUE),
+              Map.entry("Labels", Leaf.VALUE),
+              Map.entry("StateLimit", Leaf.VALUE),
+              Map.entry("VolumeWait", Leaf.VALUE),
+              Map.entry("FlowCache", Leaf.VALUE),
+              Map.entry("Orchestration", values("TaskHistoryRetentionLimit")),
+              Map.entry(
+                  "Raft",
+                  values(
+                      "SnapshotInterval",
+                      "KeepOldSnapshots",
+                      "LogEntriesForSlowFollowers",
+                      "ElectionTick",
+                      "HeartbeatTick")),
+              Map.entry("Dispatcher", values("HeartbeatPeriod")),
+              Map.entry(
+                  "CAConfig",
+                  values(
+                      "NodeCertExpiry",
+                      "ExternalCAs",
+                      "SigningCACert",
+                      "SigningCAKey",
+                      "ForceRotate")),
+              Map.entry("TaskDefaults", values("LogDriver")),
+              Map.entry("EncryptionConfig", values("AutoLockManagers"))));
 
   private static final ClassValue<Fields> OF_RECORD =
       new ClassValue<>() {

@@ -269,6 +269,9 @@ final class ServiceRoutes {
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
     warnings.addAll(EgressWarnings.of(spec, service.spec()));
+    warnings.addAll(
+        RequestFields.printable(
+            StackedReplicas.warnings(service, proposer.state(), Instant.parse(cluster.now()))));
     warnings.addAll(SocketLabelCheck.warnings(spec, service.spec()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }

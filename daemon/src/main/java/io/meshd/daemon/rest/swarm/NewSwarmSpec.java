@@ -32,7 +32,7 @@ final class NewSwarmSpec {
   private static final Map<String, String> EXPLANATIONS =
       Map.of("CAConfig", "change the CA with \"swarm ca --rotate\" after the swarm is created");
 
-  private final JsonNode requested;
+  private final ObjectNode requested;
 
   /** Refuses unsupported values with 400. */
   NewSwarmSpec(Swarm.InitRequest request) {
@@ -40,6 +40,10 @@ final class NewSwarmSpec {
         request.spec() == null
             ? Json.MAPPER.createObjectNode()
             : Json.MAPPER.valueToTree(request.spec());
+    if (!Boolean.TRUE.equals(request.forceNewCluster())
+        && !requested.hasNonNull(Swarm.VOLUME_WAIT)) {
+      requested.put(Swarm.VOLUME_WAIT, Swarm.DEFAULT_VOLUME_WAIT.toNanos());
+    }
     if (!requested.at("/CAConfig/ExternalCAs").isEmpty()) {
       throw new ApiException(400, SwarmSpec.NO_EXTERNAL_CA);
     }
@@ -92,7 +96,7 @@ final class NewSwarmSpec {
 
   /** Changes the new cluster's settings where the spec differs from the defaults. */
   void apply(Proposer proposer, String at) {
-    if (JsonBody.isUnset(requested)) {
+    if (JsonBody.isUnset(requested) && !requested.has(Swarm.VOLUME_WAIT)) {
       return;
     }
     Outcome outcome;

@@ -89,6 +89,7 @@ public final class SwarmSpec {
                 "CAConfig.ForceRotate",
                 "Dispatcher.HeartbeatPeriod",
                 STATE_LIMIT,
+                Swarm.VOLUME_WAIT,
                 FlowCacheSetting.FIELD));
     RAFT.keySet().forEach(name -> fields.add("Raft." + name));
     return fields;
@@ -113,6 +114,9 @@ public final class SwarmSpec {
     spec.put("EncryptionConfig", Map.of("AutoLockManagers", record.unlockKey() != null));
     if (settings.flowCache() != null) {
       spec.put(FlowCacheSetting.FIELD, settings.flowCache());
+    }
+    if (settings.volumeWaitNanos() != null) {
+      spec.put(Swarm.VOLUME_WAIT, settings.volumeWaitNanos());
     }
     if (settings.stateLimit() != null) {
       spec.put(STATE_LIMIT, settings.stateLimit());
@@ -160,7 +164,20 @@ public final class SwarmSpec {
         rotation == 0 ? now.forceRotate() : rotation,
         heartbeat(now, requested.path("Dispatcher").path("HeartbeatPeriod")),
         stateLimit(now, requested.path(STATE_LIMIT)),
-        flowCache(now, requested.path(FlowCacheSetting.FIELD)));
+        flowCache(now, requested.path(FlowCacheSetting.FIELD)),
+        volumeWait(now, requested.path(Swarm.VOLUME_WAIT)));
+  }
+
+  /** Docker's clients omit the field, so 0 can mean what it says. */
+  private static @Nullable Long volumeWait(SwarmSettings now, JsonNode value) {
+    if (value.isMissingNode() || value.isNull()) {
+      return now.volumeWaitNanos();
+    }
+    long nanos = wholeNumber("volume wait", value);
+    if (nanos < 0) {
+      throw new ApiException(400, "invalid volume wait: it must not be negative");
+    }
+    return nanos == 0 ? null : nanos;
   }
 
   private static @Nullable String flowCache(SwarmSettings now, JsonNode value) {

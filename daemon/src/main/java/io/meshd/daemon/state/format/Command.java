@@ -373,7 +373,9 @@ public sealed interface Command {
       implements Command {
     @Override
     public int format() {
-      return CommandFormat.VOLUME_HOMES;
+      return homes.values().stream().anyMatch(home -> home.mounts() != null)
+          ? CommandFormat.NODE_DATA
+          : CommandFormat.VOLUME_HOMES;
     }
   }
 
@@ -411,6 +413,9 @@ public sealed interface Command {
 
     @Override
     public int format() {
+      if (tasks.stream().anyMatch(task -> task.like() != null)) {
+        return CommandFormat.NODE_DATA;
+      }
       return jobIteration == null ? CommandFormat.FIRST : CommandFormat.JOBS;
     }
 
@@ -420,9 +425,22 @@ public sealed interface Command {
     }
   }
 
-  /** {@code nodeId}: empty for a pending task; {@code message} then says why it is pending. */
+  /**
+   * @param nodeId empty for a pending task; {@code message} then says why it is pending
+   * @param like the ID of a task whose spec it gets in place of the service's; null for none
+   */
   record NewTask(
-      String id, long slot, String nodeId, TaskState desiredState, @Nullable String message) {}
+      String id,
+      long slot,
+      String nodeId,
+      TaskState desiredState,
+      @Nullable String message,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String like) {
+    public NewTask(
+        String id, long slot, String nodeId, TaskState desiredState, @Nullable String message) {
+      this(id, slot, nodeId, desiredState, message, null);
+    }
+  }
 
   /** Assigns pending tasks to nodes. */
   record AssignTasks(String at, List<Assignment> assignments) implements Command {
@@ -444,6 +462,9 @@ public sealed interface Command {
       if (reports.stream().anyMatch(report -> report.status().health() != null)) {
         return CommandFormat.COMPOSE_LIFE_CYCLE;
       }
+      if (reports.stream().anyMatch(report -> report.status().mountData() != null)) {
+        return CommandFormat.NODE_DATA;
+      }
       if (reports.stream().anyMatch(report -> report.status().listeners() != null)) {
         return CommandFormat.LISTENERS;
       }
@@ -457,6 +478,9 @@ public sealed interface Command {
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (status.mountData() != null && CommandFormat.agreed(state) < CommandFormat.NODE_DATA) {
+        return new Report(taskId, status.withMountData(null)).knownTo(state);
+      }
       if (status.health() != null
           && CommandFormat.agreed(state) < CommandFormat.COMPOSE_LIFE_CYCLE) {
         return new Report(taskId, status.withHealth(null)).knownTo(state);

@@ -7,11 +7,13 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.RemovedVolumes;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -375,6 +377,11 @@ final class ServiceTransitions {
     ServiceRecord service = draft.service(command.service());
     draft.services = draft.services.minus(service.id());
     leaveAccessToTasks(draft, service);
+    if (draft.means(CommandFormat.NODE_DATA)) {
+      for (NodeRecord node : RemovedVolumes.afterRemoval(service, draft.nodes.values())) {
+        draft.nodes = draft.nodes.plus(node.id(), node);
+      }
+    }
     for (TaskRecord task : draft.groups.tasksOfService(draft, service.id())) {
       TaskTransitions.end(draft, task, TaskState.REMOVE);
     }

@@ -45,8 +45,15 @@ final class TaskTransitions {
       if (!task.nodeId().isEmpty() && !draft.nodes.containsKey(task.nodeId())) {
         throw Refusal.notFound("node", task.nodeId());
       }
+      ServiceRecord version = asOf(draft, service, task.like());
       Placement placement =
-          place(draft, networks, fixed, task.slot(), task.nodeId(), task.message());
+          place(
+              draft,
+              task.like() == null ? networks : ServiceAddresses.taskNetworks(draft, version.spec()),
+              fixed,
+              task.slot(),
+              task.nodeId(),
+              task.message());
       draft.tasks =
           draft.tasks.plus(
               task.id(),
@@ -59,8 +66,8 @@ final class TaskTransitions {
                   service.name(),
                   task.slot(),
                   placement.nodeId,
-                  ServiceSpecs.taskSpec(service.spec()),
-                  service.specVersion(),
+                  ServiceSpecs.taskSpec(version.spec()),
+                  version.specVersion(),
                   task.desiredState(),
                   placement.status,
                   placement.attachments,
@@ -69,11 +76,24 @@ final class TaskTransitions {
                   GenericResources.assign(
                       draft.nodes.get(placement.nodeId),
                       draft.tasks,
-                      service.spec().taskTemplate()),
+                      version.spec().taskTemplate()),
                   null));
       fixed.handOver(draft, task.id());
     }
     return "";
+  }
+
+  /** The service as that task has it, unless the task or one of its networks is gone. */
+  private static ServiceRecord asOf(Draft draft, ServiceRecord service, @Nullable String taskId) {
+    TaskRecord model = taskId == null ? null : draft.tasks.get(taskId);
+    if (model == null || !model.serviceId().equals(service.id())) {
+      return service;
+    }
+    ServiceRecord earlier = service.asOf(model);
+    return ServiceSpecs.networks(earlier.spec()).stream()
+            .allMatch(one -> draft.networks.containsKey(one.target()))
+        ? earlier
+        : service;
   }
 
   private record Placement(String nodeId, TaskRecord.Status status, List<Attachment> attachments) {}
@@ -256,7 +276,8 @@ final class TaskTransitions {
         || !Objects.equals(status.imageId(), old.imageId())
         || !Objects.equals(status.openPorts(), old.openPorts())
         || !Objects.equals(status.listeners(), old.listeners())
-        || !Objects.equals(status.health(), old.health());
+        || !Objects.equals(status.health(), old.health())
+        || !Objects.equals(status.mountData(), old.mountData());
   }
 
   static String remove(Draft draft, Command.RemoveTasks command) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -281,6 +282,12 @@ final class ContainerTask extends ManagedTask {
     while (isActive()) {
       catchUp();
       try {
+        List<String> mountData = engine.mountData(task());
+        synchronized (this) {
+          if (mountData != null) {
+            advance(stored().withMountData(mountData));
+          }
+        }
         String id = engine.create(task(), pulling::add);
         advance(stored().withContainer(id));
         return;

@@ -237,6 +237,11 @@ final class EngineContainers {
     return runs;
   }
 
+  /** See {@link FoundMounts#of}. */
+  @Nullable List<String> mountData(DesiredTask task) throws IOException {
+    return FoundMounts.of(Objects.requireNonNull(task.container()).mounts(), calls);
+  }
+
   /** Starts a container, unless it runs. */
   void start(String id) throws IOException {
     try {

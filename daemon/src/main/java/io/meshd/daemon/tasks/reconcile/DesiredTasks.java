@@ -82,7 +82,7 @@ final class DesiredTasks {
         grace == null ? DesiredTask.DEFAULT_GRACE_NANOS : grace,
         state.version(),
         networks,
-        onHost ? List.of() : hostPorts(state.services().get(task.serviceId())),
+        onHost ? List.of() : hostPorts(task, state.services().get(task.serviceId())),
         targetPorts(task, state.services().get(task.serviceId()), "tcp"),
         names(spec, task, state),
         DesiredContainers.of(task, filled, state),
@@ -103,10 +103,10 @@ final class DesiredTasks {
     return spec.with(container.withEnv(env), spec.runtime());
   }
 
-  private static List<HostPort> hostPorts(@Nullable ServiceRecord service) {
+  private static List<HostPort> hostPorts(TaskRecord task, @Nullable ServiceRecord service) {
     return service == null
         ? List.of()
-        : service.ports().stream()
+        : service.portsOf(task).stream()
             .filter(ServiceSpecs::host)
             .map(
                 port ->

@@ -12,9 +12,11 @@ import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the {@link ImagePull}s for which the state asks this node, and reports their results. */
@@ -23,6 +25,14 @@ public final class RequestedPulls implements StateListener, AutoCloseable {
    * Any change of a service withdraws its request for a moment, which must not end the download.
    */
   private static final Duration LINGER = Duration.ofSeconds(10);
+
+  /** For so long an error that may pass is retried, before it fails the update. */
+  private static final Duration OUTAGE = Duration.ofSeconds(20);
+
+  private static final Duration RETRY = Duration.ofSeconds(2);
+  private static final Pattern PASSING =
+      Pattern.compile(
+          "(?i)connection (refused|reset)|time ?out|deadline exceeded|\\bEOF\\b|too ?many ?requests|temporary|misbehaving|no route to host|\\b50[0234] |Engine stopped");
 
   /** Sends a result; blocks until it is in the state. */
   @FunctionalInterface
@@ -132,9 +142,27 @@ public final class RequestedPulls implements StateListener, AutoCloseable {
     }
   }
 
-  private boolean pull(Source source) throws IOException {
-    images.ensure(source.image, source.login == null ? null : source.login.header());
-    return true;
+  private boolean pull(Source source) throws IOException, InterruptedException {
+    Long failingSince = null;
+    while (true) {
+      try {
+        images.ensure(source.image, source.login == null ? null : source.login.header());
+        return true;
+      } catch (IOException e) {
+        failingSince = Objects.requireNonNullElseGet(failingSince, System::nanoTime);
+        if (!mayPass(String.valueOf(e.getMessage()))
+            || System.nanoTime() - failingSince >= OUTAGE.toNanos()) {
+          throw e;
+        }
+      }
+      Thread.sleep(RETRY);
+    }
+  }
+
+  /** Whether the error is that of an outage. A node without a resolver or a route has none. */
+  static boolean mayPass(String error) {
+    return PASSING.matcher(error).find()
+        && !error.matches("(?s).*(lookup .*(connection refused|no such host)|unreachable).*");
   }
 
   @Override

@@ -150,6 +150,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
             status.imageId(),
             status.openPorts())
         .withHealth(status.health())
+        .withMountData(status.mountData())
         .abbreviated();
   }
 

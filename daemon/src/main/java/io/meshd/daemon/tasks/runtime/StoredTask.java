@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param process the one with the pid, or null if an earlier daemon wrote the file
  * @param signalledAt when it got its stop signal, or null
  * @param health see {@link TaskStatus}
+ * @param mountData see {@link TaskStatus}
  */
 public record StoredTask(
     DesiredTask task,
@@ -50,7 +51,8 @@ public record StoredTask(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ProcessIdentity process,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData) {
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
   private static final String ENDED_UNSEEN =
@@ -107,6 +109,7 @@ public record StoredTask(
         null,
         null,
         null,
+        null,
         null);
   }
 
@@ -140,7 +143,8 @@ public record StoredTask(
         containerId,
         imageId,
         openPorts,
-        health);
+        health,
+        mountData);
   }
 
   public StoredTask to(TaskStatus.Phase next, String newMessage, @Nullable String error) {
@@ -266,6 +270,12 @@ public record StoredTask(
     return copy.build();
   }
 
+  public StoredTask withMountData(@Nullable List<String> found) {
+    Copy copy = new Copy();
+    copy.mountData = found;
+    return copy.build();
+  }
+
   public StoredTask withContainer(String id) {
     Copy copy = new Copy();
     copy.containerId = id;
@@ -333,6 +343,7 @@ public record StoredTask(
     @Nullable ProcessIdentity process = StoredTask.this.process;
     @Nullable String signalledAt = StoredTask.this.signalledAt;
     @Nullable String health = StoredTask.this.health;
+    @Nullable List<String> mountData = StoredTask.this.mountData;
 
     StoredTask build() {
       return new StoredTask(
@@ -356,7 +367,8 @@ public record StoredTask(
           openPorts,
           process,
           signalledAt,
-          health);
+          health,
+          mountData);
     }
   }
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     before its process runs, and once it counts as running
  * @param health a {@link io.meshd.api.TaskHealth}; null for a task that runs only while it is
  *     healthy
+ * @param mountData see {@link io.meshd.daemon.state.TaskRecord.Status}
  */
 public record TaskStatus(
     Phase phase,
@@ -30,7 +31,8 @@ public record TaskStatus(
     @Nullable String containerId,
     @Nullable String imageId,
     @Nullable List<String> openPorts,
-    @Nullable String health) {
+    @Nullable String health,
+    @Nullable List<String> mountData) {
 
   /** A status without ports and container. */
   public TaskStatus(
@@ -40,7 +42,7 @@ public record TaskStatus(
       @Nullable String err,
       @Nullable Integer pid,
       @Nullable Integer exitCode) {
-    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null, null);
+    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null, null, null);
   }
 
   /** The task states that a node sets, with the same names and order as in the API's enum. */

@@ -260,7 +260,11 @@ final class ReportsTest {
     long version = requireNonNull(manager.state().cluster()).version();
     manager.must(
         new Command.UpdateCluster(
-            AT, version, 5, null, new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null)));
+            AT,
+            version,
+            5,
+            null,
+            new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null, null)));
     String text = "x".repeat(5000);
 
     remote.send(

@@ -147,11 +147,21 @@ final class ScriptedNodes {
               null,
               null,
               0,
-              next.health() == null ? null : next.health().word());
+              next.health() == null ? null : next.health().word(),
+              script.mountData());
       case FAILED ->
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
-      case REJECTED -> new TaskRecord.Status(state, at, message, "No such image", null, null);
+      case REJECTED ->
+          new TaskRecord.Status(
+              state,
+              at,
+              message,
+              script.unmountable()
+                  ? "invalid mount config: bind source path does not exist"
+                  : "No such image",
+              null,
+              null);
       default ->
           new TaskRecord.Status(
               state,

@@ -190,6 +190,7 @@ class SpecGatesTest {
         0,
         null,
         null,
+        null,
         null);
   }
 }

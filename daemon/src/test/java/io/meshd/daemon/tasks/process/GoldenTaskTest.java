@@ -95,6 +95,7 @@ class GoldenTaskTest {
           null,
           null,
           null,
+          null,
           null);
 
   @Test

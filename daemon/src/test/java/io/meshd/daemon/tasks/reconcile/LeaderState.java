@@ -132,6 +132,7 @@ public final class LeaderState {
             state.nodes().size(),
             null,
             null,
+            null,
             null);
     change(s -> s.with(s.nodes().plus(id, node), s.tasks(), s.endpoints()));
   }

@@ -86,6 +86,6 @@ class TaskReportsTest {
 
   private static TaskStatus status(Phase phase, @Nullable List<String> openPorts) {
     return new TaskStatus(
-        phase, Instant.EPOCH, "", null, null, null, List.of(), null, null, openPorts, null);
+        phase, Instant.EPOCH, "", null, null, null, List.of(), null, null, openPorts, null, null);
   }
 }

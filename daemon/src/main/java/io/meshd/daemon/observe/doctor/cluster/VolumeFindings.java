@@ -4,11 +4,13 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
+import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SwarmSettings;
 import java.time.Instant;
 import java.util.List;
 
@@ -31,7 +33,7 @@ public final class VolumeFindings {
         continue;
       }
       if (volumes.movable()) {
-        noteRisk(service, volumes, all.about(service));
+        noteRisk(state, service, volumes, all.about(service));
       }
       for (ServiceVolumes.Move move : volumes.moves()) {
         all.about(service)
@@ -49,7 +51,12 @@ public final class VolumeFindings {
     return all.findings();
   }
 
-  private static void noteRisk(ServiceRecord service, ServiceVolumes volumes, Notes notes) {
+  private static void noteRisk(
+      ClusterState state, ServiceRecord service, ServiceVolumes volumes, Notes notes) {
+    boolean couldWait =
+        SwarmSettings.of(state).volumeWait().isZero()
+            && service.homes().values().stream()
+                .anyMatch(home -> LocalVolumes.areCertainAndOwn(service, home));
     boolean startsFirst = startsFirst(service);
     List<String> nodes = volumes.nodes();
     // After a move, only the operator knows which data counts.
@@ -72,14 +79,17 @@ public final class VolumeFindings {
                     : "if its node fails or is drained"),
         "if that data matters, "
             + (startsFirst ? "use the order stop-first, and " : "")
-            + constraint);
+            + constraint
+            + (couldWait
+                ? ", or let it outlast a reboot with `meshctl swarm update --volume-wait 5m`"
+                : "")
+            + "; otherwise add the label "
+            + DisposableData.KEY
+            + "=true");
   }
 
   private static void noteTwoWriters(ServiceRecord service, Notes notes) {
-    List<String> shared =
-        LocalVolumes.of(service.spec().taskTemplate()).stream()
-            .filter(name -> !name.contains(".Task.ID") && !name.contains(".Task.Name"))
-            .toList();
+    List<String> shared = LocalVolumes.names(service);
     if (!shared.isEmpty() && startsFirst(service)) {
       notes.note(
           FindingCode.VOLUME_TWO_WRITERS,

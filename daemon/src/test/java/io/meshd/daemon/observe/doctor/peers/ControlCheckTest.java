@@ -55,6 +55,7 @@ class ControlCheckTest {
         null,
         null,
         null,
+        null,
         null);
   }
 
