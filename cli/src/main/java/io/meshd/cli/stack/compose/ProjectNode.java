@@ -217,7 +217,7 @@ final class ProjectNode {
       report.refuse(
           text + ": create the stack there, or remove that label to start without the data");
     } else {
-      report.warn(text + ", whose volumes and Compose containers cannot be checked from here");
+      report.warn(text + ", whose volumes cannot be checked from here");
     }
   }
 
