@@ -2,6 +2,7 @@ package io.meshd.cli.http;
 
 import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
@@ -28,7 +29,7 @@ public final class LoopbackListener implements AutoCloseable {
   private static ServerSocketChannel bind(int port) throws IOException {
     ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
     try {
-      return channel.bind(new InetSocketAddress(LOOPBACK, port), BACKLOG);
+      return channel.bind(new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port), BACKLOG);
     } catch (IOException e) {
       channel.close();
       throw e;

@@ -67,13 +67,15 @@ class DocumentsTest {
   }
 
   private void check(CommandSpec spec, String above) throws IOException {
-    String name = above + spec.name();
+    String command = above + spec.name();
+    String name = command.replace(' ', '-');
     String page = Files.readString(share.resolve("man/man1/" + name + ".1")).replace("\\-", "-");
     if (spec.subcommands().isEmpty()) {
-      help(name.split("-", 3)).forEach(line -> assertTrue(page.contains(line), name + ": " + line));
+      help(command.split(" ", -1))
+          .forEach(line -> assertTrue(page.contains(line), name + ": " + line));
     }
     for (CommandLine below : spec.subcommands().values()) {
-      check(below.getCommandSpec(), name + "-");
+      check(below.getCommandSpec(), command + " ");
     }
   }
 
