@@ -76,7 +76,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
   private final Set<String> paused = new HashSet<>();
   private final Map<String, String> unreported = new HashMap<>();
   private final List<String> violations = new ArrayList<>();
-  private final List<String> events = new ArrayList<>();
+  private final List<String> history = new ArrayList<>();
 
   static IntStream sequences() {
     return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 100 : 3);
@@ -93,7 +93,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     for (int step = 0; step < STEPS; step++) {
       disturb(random, KINDS.get(random.nextInt(KINDS.size())), 1 + random.nextInt(3));
       int seconds = List.of(0, 1, 6, 30, 200).get(random.nextInt(5));
-      events.add("pass " + seconds);
+      history.add("pass " + seconds);
       pass(seconds);
       check();
     }
@@ -109,11 +109,11 @@ class RandomDisksTest extends MeshctlOnSimulation {
     pass(600);
     check();
     KINDS.forEach(
-        kind -> assertEquals(kind.replicas, running(kind.name).size(), () -> kind + " " + events));
+        kind -> assertEquals(kind.replicas, running(kind.name).size(), () -> kind + " " + history));
   }
 
   private void command(String line) {
-    events.add(line);
+    history.add(line);
     meshctl(line);
   }
 
@@ -131,7 +131,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
           command(
               update.formatted(
                   kind.onDisk ? "--reserve-cpu " + 1000 * random.nextInt(2) : "--force"));
-      case 2 -> events.add(run("service rollback -d " + kind.name).toString());
+      case 2 -> history.add(run("service rollback -d " + kind.name).toString());
       case 3 -> command(update.formatted("--replicas " + random.nextInt(kind.replicas + 1)));
       case 4 ->
           crash(
@@ -143,7 +143,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
         create(kind);
       }
       case 6 -> {
-        events.add("new leader");
+        history.add("new leader");
         simulation.newLeader();
       }
       case 7 -> setAvailability(node, random.nextBoolean() ? "pause" : "drain");
@@ -157,7 +157,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
 
   private void crash(Predicate<TaskRecord> which) {
     for (TaskRecord task : simulation.tasks(which.and(one -> one.status().started()))) {
-      events.add("crash " + task.name());
+      history.add("crash " + task.name());
       machine.report(simulation.at(), TaskState.FAILED, task.id());
     }
   }
@@ -180,7 +180,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     if (downSince.putIfAbsent(id, simulation.now()) != null) {
       return;
     }
-    events.add("lose " + id);
+    history.add("lose " + id);
     List<TaskRecord> stateless =
         simulation.tasks(
             task ->
@@ -208,7 +208,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     String id = "n" + node;
     excuse();
     if (downSince.remove(id) != null) {
-      events.add("boot " + id);
+      history.add("boot " + id);
       crash(task -> task.nodeId().equals(id));
       returnNode(node);
     }
@@ -260,6 +260,6 @@ class RandomDisksTest extends MeshctlOnSimulation {
           }
         });
     unreported.clear();
-    assertEquals(List.of(), violations, () -> String.join("\n", events));
+    assertEquals(List.of(), violations, () -> String.join("\n", history));
   }
 }

@@ -74,7 +74,7 @@ final class ServiceTasks {
     this.plan = plan;
     this.starts = starts;
     this.homes = new VolumeHomes(state, service, plan);
-    this.placement = new SlotPlacement(state, service, picker, plan, homes);
+    this.placement = new SlotPlacement(state, service, picker, homes);
     this.pulls = new EarlyPulls(state, service, plan, placement);
     this.fit = new HomeFit(service, plan, picker, homes);
     this.slotBuilder = new SlotBuilder(state, service, plan, placement);

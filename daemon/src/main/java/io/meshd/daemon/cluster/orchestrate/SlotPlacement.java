@@ -30,18 +30,15 @@ final class SlotPlacement {
   private final ClusterState state;
   private final ServiceRecord service;
   private final NodePicker picker;
-  private final Plan plan;
   private final VolumeHomes homes;
 
   /** The nodes that can take a new task; found when the first rejected one needs them. */
   private @Nullable List<String> suitable;
 
-  SlotPlacement(
-      ClusterState state, ServiceRecord service, NodePicker picker, Plan plan, VolumeHomes homes) {
+  SlotPlacement(ClusterState state, ServiceRecord service, NodePicker picker, VolumeHomes homes) {
     this.state = state;
     this.service = service;
     this.picker = picker;
-    this.plan = plan;
     this.homes = homes;
   }
 
@@ -92,9 +89,7 @@ final class SlotPlacement {
 
   private String explainWait(Slot slot, NodeRecord home, NodePicker.Choice there) {
     Duration wait = homes.waitFor(home, slot);
-    picker
-        .watchEverything(); // the wait also depends on the cluster's settings, and on other
-                            // services
+    picker.watchEverything(); // the cluster's settings can end the wait too
     String why =
         home.status() == NodeRecord.NodeState.DOWN
             ? "it is down"
