@@ -251,6 +251,17 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void deployNamesAVolumeThatItLeavesBehind() {
+    compose("db: {volumes: [{type: volume, target: /data}]}").orFail();
+    String old = volume("s_db").replace("{{.Task.Slot}}", "1");
+    MeshctlResult result = compose("db: {volumes: [{type: volume, source: data, target: /data}]}");
+    result.orFail();
+    assertTrue(
+        result.err().contains("its data in /data stays behind in the volume " + old),
+        result::toString);
+  }
+
+  @Test
   void reservationsKeepNoTiedServicePending() {
     String reserves = "deploy: {resources: {reservations: {cpus: '1000'}}}";
     compose("web: {" + reserves + "}").orFail();
@@ -310,6 +321,7 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
 
     run("service update -d --label-rm meshd.compose.life-cycle s_db")
         .assertFails("newer meshctl than 0.7");
+    run("service scale -d s_db=2").assertFails("anonymous volume at /var/lib/db");
     List<String> converted = running("s_db");
     meshctl("node update --label-rm meshd.compose.converted.s_db host2");
     compose("db: {}", "--convert").orFail();

@@ -185,7 +185,8 @@ class ComposeProjectsTest {
         project.deploy("n1", FLAGS),
         1,
         "docker compose down",
-        "/mnt/anonymous of service store will stay behind");
+        "/mnt/anonymous of service store will stay behind",
+        "services.store: gets another hostname");
     project.sh("docker-compose " + FLAGS + " down; rm -r missing");
     assertSays(
         project.run("n1", "meshctl stack deploy --compose other"),
@@ -296,6 +297,29 @@ class ComposeProjectsTest {
 
   @Test
   @Order(7)
+  void containerThatDockerRestartsStopsGracefullyBeforeItsSuccessorStarts() {
+    project.write(
+        "run.sh",
+        "trap 'sleep 3; echo stop >>/d/runs; exit' TERM; echo start >>/d/runs; sleep 100000 & wait");
+    project.write(
+        "slow.yaml",
+        "services: {db: {image: busybox, container_name: slow, init: true, command: sh /d/run.sh, stop_grace_period: 60s, volumes: ['.:/d'], deploy: {restart_policy: {delay: 2s}}}}");
+    project.sh("meshctl stack deploy --compose -c slow.yaml slow");
+    String first = project.sh("docker inspect -f {{.Id}} slow");
+    var _ = project.run("n1", "docker restart slow"); // fails if the task's network is gone by then
+    await()
+        .untilAsserted(
+            () ->
+                project.sh(
+                    "docker exec slow true; [ $(docker inspect -f {{.Id}} slow) != %s ]; tail -n1 runs | grep start"
+                        .formatted(first)));
+    String runs = project.sh("xargs <runs");
+    assertFalse(runs.contains("start start"), runs);
+    project.sh("meshctl stack rm slow");
+  }
+
+  @Test
+  @Order(8)
   @LongTier
   void localBuildSurvivesItsRebuildInContainerdsStore() {
     project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");

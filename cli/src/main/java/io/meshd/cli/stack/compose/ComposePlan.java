@@ -203,6 +203,7 @@ public final class ComposePlan {
     if (node.isCalled()) {
       data.checkVolumes(root.get("volumes"));
     }
+    data.nameAbandonedVolumes();
     data.refuseRenamedWriters(obsolete().values());
     tied().forEach(binds::check);
     services.values().forEach(binds::checkOwnPlacement);

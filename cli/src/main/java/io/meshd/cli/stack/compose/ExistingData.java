@@ -3,6 +3,7 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.NodeContainer;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.format.HumanText;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ record ExistingData(
                     nodeId.equals(stack.calledNode()) ? "this node" : stack.hostname(nodeId),
                     name));
         nameAnonymousVolumes(container);
+        nameHostname(container);
       }
     }
   }
@@ -52,6 +54,60 @@ record ExistingData(
                 .formatted(mount.target(), container.projectService(), mount.source()));
       }
     }
+  }
+
+  private void nameHostname(NodeContainer container) {
+    services.stream()
+        .filter(
+            one ->
+                one.key.equals(container.projectService())
+                    && one.isPlain()
+                    && PlannedService.written(one.spec).findAny().isPresent())
+        .filter(one -> !one.file.get("hostname").isSet() && one.container.has("Hostname"))
+        .forEach(
+            one ->
+                one.file.warn(
+                    "gets another hostname; if its data depends on that, as RabbitMQ's does, first write `hostname: \"%s\"`"
+                        .formatted(HumanText.shortId(container.id()))));
+  }
+
+  /** As after an edit of the file, or with an image whose VOLUME has moved. */
+  void nameAbandonedVolumes() {
+    Set<String> used = sources("volume");
+    for (PlannedService service : services) {
+      PlannedService.mounts(service.deployed.path("Spec"), "volume")
+          .filter(
+              old ->
+                  !old.path("ReadOnly").asBoolean()
+                      && old.has("Source")
+                      && !used.contains(old.path("Source").asText()))
+          .forEach(
+              old ->
+                  service.file.warn(
+                      "its data in %s stays behind in the volume %s, which no service mounts any more"
+                          .formatted(
+                              old.path("Target").asText(),
+                              old.path("Source")
+                                  .asText()
+                                  .replace(
+                                      MountSettings.PER_REPLICA,
+                                      service.replicas() > 1 ? "SLOT" : "1"))));
+    }
+  }
+
+  /** The Engine would create an empty one, as after {@code docker volume prune}. */
+  private void requireKeptVolumes(PlannedService service, Set<String> existing) {
+    KeptTask kept = service.kept;
+    if (kept == null || !kept.nodeId().equals(stack.calledNode())) {
+      return;
+    }
+    PlannedService.sources(service.spec, "volume")
+        .filter(name -> kept.volumes().containsValue(name) && !existing.contains(name))
+        .forEach(
+            name ->
+                service.file.refuse(
+                    "its volume %s from before its conversion is gone: restore it, or to start without that data, remove the service and the node's label %s%s"
+                        .formatted(name, ComposeLabels.CONVERTED, service.name)));
   }
 
   private Set<String> sources(String type) {
@@ -85,6 +141,7 @@ record ExistingData(
       checkTakeover(projects);
     }
     for (PlannedService service : services) {
+      requireKeptVolumes(service, projects.keySet());
       if (service.hasOwnPlacement()) {
         PlannedService.written(service.spec)
             .filter(

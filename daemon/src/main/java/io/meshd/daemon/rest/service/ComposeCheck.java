@@ -14,7 +14,7 @@ final class ComposeCheck {
 
   /** {@code old}: the stored spec; null for a new service. */
   static void check(Services.ServiceSpec spec, Services.@Nullable ServiceSpec old) {
-    requireOneTaskForName(spec);
+    requireOneTask(spec);
     if (old != null
         && old.labels() != null
         && old.labels().containsKey(ComposeLabels.LIFE_CYCLE)
@@ -26,23 +26,34 @@ final class ComposeCheck {
     }
   }
 
-  /** A second task on the node would wait for the name for ever. */
-  private static void requireOneTaskForName(Services.ServiceSpec spec) {
+  /** A second task would wait for the name for ever, or write to the first one's own volume. */
+  private static void requireOneTask(Services.ServiceSpec spec) {
     String name = ComposeLabels.containerName(spec.taskTemplate());
+    String exclusive =
+        name != null
+            ? "the container name " + name
+            : ServiceSpecs.mounts(spec.taskTemplate()).stream()
+                .filter(
+                    mount ->
+                        ComposeLabels.isPlain(spec.taskTemplate())
+                            && ComposeLabels.isAnonymous(String.valueOf(mount.source())))
+                .map(mount -> "the anonymous volume at " + mount.target())
+                .findFirst()
+                .orElse(null);
     Services.UpdateConfig rollback = spec.rollbackConfig();
     Services.ReplicatedJob job = spec.mode() == null ? null : spec.mode().replicatedJob();
     boolean several =
         job == null
             ? ServiceSpecs.replicas(spec) > 1
             : Objects.requireNonNullElse(job.maxConcurrent(), 1L) > 1;
-    if (name != null
+    if (exclusive != null
         && (several
             || ServiceSpecs.startsFirst(spec)
             || (rollback != null && rollback.startsFirst()))) {
       throw ClusterAccess.refused(
           Outcome.Reason.INVALID_ARGUMENT,
-          "only one task at a time can have the container name %s: for several replicas or start-first, change the project's file and deploy it"
-              .formatted(name));
+          "only one task at a time can have %s: for several replicas or start-first, change the project's file and deploy it"
+              .formatted(exclusive));
     }
   }
 }

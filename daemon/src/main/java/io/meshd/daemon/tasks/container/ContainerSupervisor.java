@@ -96,8 +96,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.listener = listener;
     this.kept = new KeptVolumes(folder);
     this.orphans =
-        new OrphanContainers(
-            containers, kept, this::knows, id -> findEnded(id) != null, this::networksInUse);
+        new OrphanContainers(containers, kept, this::knows, this::endedTask, this::networksInUse);
     this.events =
         new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {
@@ -143,6 +142,11 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     if (event.path("Action").asText().equals("start") && findEnded(taskOf(event)) != null) {
       orphans.soon();
     }
+  }
+
+  private @Nullable DesiredTask endedTask(String id) {
+    ContainerTask ended = findEnded(id);
+    return ended == null ? null : ended.task();
   }
 
   private static String taskOf(JsonNode event) {

@@ -414,6 +414,9 @@ final class ContainerTask extends ManagedTask {
   }
 
   private void start(String id) throws IOException {
+    if (engine.restarted.precede(task())) {
+      throw new IOException("the container of an earlier task is still stopping");
+    }
     try {
       engine.names.claim(task(), id);
       engine.start(id);
@@ -588,7 +591,7 @@ final class ContainerTask extends ManagedTask {
 
   private void stopRestarted() {
     try {
-      engine.existing().kill(Objects.requireNonNull(stored().containerId()));
+      engine.restarted.stop(Objects.requireNonNull(stored().containerId()), task());
     } catch (IOException e) {
       LOG.warn("cannot stop the restarted container of task {}: {}", task().id(), e.getMessage());
     }

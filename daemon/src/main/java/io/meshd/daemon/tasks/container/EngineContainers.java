@@ -53,6 +53,7 @@ final class EngineContainers {
   private final EngineNetworks networks;
   final EngineImages images;
   final ChosenNames names;
+  final RestartedContainers restarted;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -81,6 +82,7 @@ final class EngineContainers {
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls);
     this.names = new ChosenNames(calls);
+    this.restarted = new RestartedContainers(existing);
   }
 
   /**

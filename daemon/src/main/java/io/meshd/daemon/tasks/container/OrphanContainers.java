@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.engine.NoEngineException;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -11,8 +12,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes containers and networks that no task needs: containers of tasks that this node has
@@ -28,7 +31,7 @@ final class OrphanContainers implements AutoCloseable {
   private final EngineContainers containers;
   private final KeptVolumes kept;
   private final Predicate<String> known;
-  private final Predicate<String> ended;
+  private final Function<String, @Nullable DesiredTask> ended;
   private final Supplier<List<String>> networks;
 
   private final AtomicBoolean wanted = new AtomicBoolean();
@@ -40,13 +43,14 @@ final class OrphanContainers implements AutoCloseable {
 
   /**
    * @param known whether this node still knows a task, by its ID
+   * @param ended finds a task that has ended, by its ID
    * @param networks IDs of the cluster's networks that tasks are on
    */
   OrphanContainers(
       EngineContainers containers,
       KeptVolumes kept,
       Predicate<String> known,
-      Predicate<String> ended,
+      Function<String, @Nullable DesiredTask> ended,
       Supplier<List<String>> networks) {
     this.containers = containers;
     this.kept = kept;
@@ -86,9 +90,10 @@ final class OrphanContainers implements AutoCloseable {
       String task = ExistingContainers.taskOf(container);
       if (!keep.test(task)) {
         errors.attempt(() -> containers.existing().remove(id, !kept.areIn(container)));
-      } else if (container.path("State").asText().equals("running") && ended.test(task)) {
-        errors.attempt(() -> containers.existing().kill(id));
-      } else if (container.path("State").asText().matches("exited|created") && ended.test(task)) {
+      } else if (container.path("State").asText().equals("running") && ended.apply(task) != null) {
+        errors.attempt(() -> containers.restarted.stop(id, ended.apply(task)));
+      } else if (container.path("State").asText().matches("exited|created")
+          && ended.apply(task) != null) {
         errors.attempt(() -> containers.names.release(container));
       }
     }

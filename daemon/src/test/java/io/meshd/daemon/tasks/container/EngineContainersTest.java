@@ -151,7 +151,7 @@ class EngineContainersTest {
 
     try (OrphanContainers orphans =
         new OrphanContainers(
-            containers(folder), new KeptVolumes(folder), _ -> true, _ -> false, List::of)) {
+            containers(folder), new KeptVolumes(folder), _ -> true, _ -> null, List::of)) {
       orphans.removeAll();
     }
 
