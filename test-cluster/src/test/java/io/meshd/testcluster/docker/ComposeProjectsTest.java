@@ -277,9 +277,11 @@ class ComposeProjectsTest {
                     "run\nrun",
                     project.sh("docker exec base true; meshctl service logs --raw named_db")));
 
-    project.sh("docker-compose -p named -f sick.yaml --env-file sick.env create");
+    // Compose would refuse the stack's default network.
+    project.write("host.yaml", "services: {web: {image: busybox, network_mode: host}}");
+    project.sh("docker-compose -p named -f host.yaml create");
     assertSays(project.run("n1", "meshctl doctor"), 1, "docker rm -f named-web-1");
-    project.sh("docker-compose -p named -f sick.yaml --env-file sick.env down");
+    project.sh("docker rm -f named-web-1");
 
     // It has the task's labels and name, and must outlast the removal of the tasks' containers.
     project.sh("meshctl service scale -d named_db=0");

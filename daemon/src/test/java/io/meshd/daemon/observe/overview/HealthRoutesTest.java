@@ -200,10 +200,9 @@ class HealthRoutesTest {
                         null,
                         List.of("81/tcp"))))));
 
+    // Port 82 has that task too, which may open it on demand.
     assertEquals(
-        "200 {\"service\":\"two\",\"localTasks\":0,\"readyTasks\":1,"
-            + "\"problems\":[\"port 82/tcp has no ready task\"]}",
-        get("/healthz/two"));
+        "200 {\"service\":\"two\",\"localTasks\":0,\"readyTasks\":1}", get("/healthz/two"));
   }
 
   @Test
