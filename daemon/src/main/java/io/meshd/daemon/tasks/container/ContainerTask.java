@@ -536,7 +536,6 @@ final class ContainerTask extends ManagedTask {
 
   private void ended(ContainerState container) throws IOException, InterruptedException {
     int code = container.exitCode();
-    engine.names.release(task(), container);
     if (stored().isUnhealthy()) {
       FailedCheck check = container.failedCheck();
       String result = check == null ? "" : ": " + check.summary();
@@ -550,6 +549,12 @@ final class ContainerTask extends ManagedTask {
     } else {
       end(Phase.FAILED, "task: non-zero exit (" + code + ")", code);
     }
+    // With docker restart, the event of the next start may have come before the task had ended.
+    ContainerState now = isStopping() ? null : engine.inspect(container.id());
+    if (now != null && now.runs()) {
+      stopRestarted();
+    }
+    engine.names.release(task(), container);
   }
 
   private synchronized void end(Phase how, @Nullable String error, @Nullable Integer code) {
