@@ -63,10 +63,14 @@ final class Convergence {
         new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)));
     try (SignalHandler _ =
         SignalHandler.leaving(session.out(), quiet ? null : "meshctl service ps " + reference)) {
-      while (poll.attempt(() -> reader.service(reference)).filter(wait::isOver).isEmpty()) {
+      while (true) {
+        Optional<Rollout> last = poll.attempt(() -> reader.service(reference)).filter(wait::isOver);
+        if (last.isPresent()) {
+          last.get().volumeWarnings().forEach(session.err()::println);
+          return 0;
+        }
         clock.pause(POLL);
       }
-      return 0;
     }
   }
 

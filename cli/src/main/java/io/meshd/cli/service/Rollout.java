@@ -3,6 +3,7 @@ package io.meshd.cli.service;
 import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
+import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
@@ -400,5 +401,15 @@ public record Rollout(
 
   boolean has(RestartCondition condition) {
     return policy().filter(policy -> policy.is(condition)).isPresent();
+  }
+
+  /** A line for each slot that has lately left its data behind. */
+  public List<String> volumeWarnings() {
+    ServiceVolumes volumes = service.localVolumes();
+    return volumes == null
+        ? List.of()
+        : volumes.moves().stream()
+            .map(move -> "WARNING: " + volumes.text(service.spec().name(), move))
+            .toList();
   }
 }

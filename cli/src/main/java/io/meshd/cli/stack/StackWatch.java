@@ -1,6 +1,5 @@
 package io.meshd.cli.stack;
 
-import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.Session;
@@ -121,16 +120,7 @@ final class StackWatch {
     try {
       converge(timeout, Math.max(1, timeout.nanos() - (clock.nanoTime() - begunNanos)));
     } finally {
-      own().forEach(this::warnOfMovedVolumes);
-    }
-  }
-
-  private void warnOfMovedVolumes(Watched one) {
-    ServiceVolumes volumes = one.rollout.service().localVolumes();
-    if (volumes != null) {
-      volumes
-          .moves()
-          .forEach(move -> session.err().println("WARNING: " + volumes.text(one.name(), move)));
+      own().forEach(one -> one.rollout.volumeWarnings().forEach(session.err()::println));
     }
   }
 

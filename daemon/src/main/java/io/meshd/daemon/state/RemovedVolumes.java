@@ -24,38 +24,59 @@ public final class RemovedVolumes {
 
   private static final int DIGEST_CHARS = 16;
 
+  /** Follows a digest, and precedes the time at which the slot left that node for another. */
+  private static final String LEFT = "@";
+
   private final Map<String, String> nodeByKey = new HashMap<>();
+  private final Map<String, Map<String, String>> leftByKey = new HashMap<>();
 
   public RemovedVolumes(ClusterState state) {
-    state.nodes().values().forEach(node -> of(node).forEach(key -> nodeByKey.put(key, node.id())));
+    for (NodeRecord node : state.nodes().values()) {
+      for (String entry : of(node)) {
+        String[] parts = entry.split(LEFT, 2);
+        if (parts.length == 1) {
+          nodeByKey.put(entry, node.id());
+        } else {
+          leftByKey.computeIfAbsent(parts[0], _ -> new TreeMap<>()).put(node.id(), parts[1]);
+        }
+      }
+    }
   }
 
-  /** The ID of the node that has a source of the slot, or null. */
-  public @Nullable String find(ServiceRecord service, long slot) {
-    return nodeByKey.isEmpty()
-        ? null
-        : keys(service, slot, null)
-            .flatMap(key -> Stream.ofNullable(nodeByKey.get(key)))
-            .findFirst()
-            .orElse(null);
+  /** The home that the slot had with one of its sources, or null. */
+  public @Nullable VolumeHome find(ServiceRecord service, long slot) {
+    for (String key :
+        nodeByKey.isEmpty() ? List.<String>of() : keys(service, slot, null).toList()) {
+      String nodeId = nodeByKey.get(key);
+      if (nodeId != null) {
+        return new VolumeHome(nodeId, leftByKey.getOrDefault(key, Map.of()), null, null);
+      }
+    }
+    return null;
   }
 
   /** The nodes whose records change when the service is removed. */
   public static List<NodeRecord> afterRemoval(ServiceRecord service, Collection<NodeRecord> nodes) {
-    Map<String, String> left = new LinkedHashMap<>();
+    Map<String, VolumeHome> homes = new LinkedHashMap<>();
     new TreeMap<>(service.homes())
         .descendingMap()
-        .forEach(
-            (slot, home) -> keys(service, slot, home).forEach(key -> left.put(key, home.nodeId())));
+        .forEach((slot, home) -> keys(service, slot, home).forEach(key -> homes.put(key, home)));
     List<NodeRecord> changed = new ArrayList<>();
-    for (NodeRecord node : left.isEmpty() ? List.<NodeRecord>of() : nodes) {
-      List<String> keys = new ArrayList<>(of(node));
-      keys.removeIf(left::containsKey);
-      left.keySet().stream().filter(key -> node.id().equals(left.get(key))).forEach(keys::add);
-      if (!keys.equals(of(node))) {
+    for (NodeRecord node : homes.isEmpty() ? List.<NodeRecord>of() : nodes) {
+      List<String> entries = new ArrayList<>(of(node));
+      entries.removeIf(entry -> homes.containsKey(entry.split(LEFT, 2)[0]));
+      homes.forEach(
+          (key, home) -> {
+            if (home.nodeId().equals(node.id())) {
+              entries.add(key);
+            } else if (home.left().containsKey(node.id())) {
+              entries.add(key + LEFT + home.left().get(node.id()));
+            }
+          });
+      if (!entries.equals(of(node))) {
         NodeRecord.Edit edit = node.new Edit();
         edit.removedVolumes =
-            List.copyOf(keys.subList(Math.max(0, keys.size() - LIMIT), keys.size()));
+            List.copyOf(entries.subList(Math.max(0, entries.size() - LIMIT), entries.size()));
         changed.add(edit.build());
       }
     }

@@ -359,6 +359,18 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void removalDoesNotHideTheNodeThatASlotHasLeft() {
+    givenDatabase(VOLUME);
+    meshctl("node update --availability drain host2");
+    pass(30);
+    meshctl("service rm db");
+    MeshctlResult result =
+        run("service create -q --no-resolve-image --name db " + VOLUME + " image");
+    assertTrue(result.err().contains("is still on host2"), result::toString);
+    assertTrue(findings().contains("is still on host2"), findings());
+  }
+
+  @Test
   void memoryOfRemovedVolumesIsBounded() {
     givenService("db", "--replicas 300 --constraint node.hostname==host2 " + VOLUME, "");
     meshctl("service rm db");

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -305,7 +306,7 @@ class ComposeProjectsTest {
         "trap 'sleep 3; echo stop >>/d/runs; exit' TERM; echo start >>/d/runs; sleep 100000 & wait");
     project.write(
         "slow.yaml",
-        "services: {db: {image: busybox, container_name: slow, init: true, command: sh /d/run.sh, stop_grace_period: 60s, volumes: ['.:/d'], deploy: {restart_policy: {delay: 2s}}}}");
+        "services: {db: {image: busybox, container_name: slow, init: true, command: sh /d/run.sh, stop_grace_period: 10s, volumes: ['.:/d'], deploy: {restart_policy: {delay: 2s}}}}");
     project.sh("meshctl stack deploy --compose -c slow.yaml slow");
     String first = project.sh("docker inspect -f {{.Id}} slow");
     var _ = project.run("n1", "docker restart slow"); // fails if the task's network is gone by then
@@ -316,7 +317,21 @@ class ComposeProjectsTest {
                     "docker exec slow true; [ $(docker inspect -f {{.Id}} slow) != %s ]; tail -n1 runs | grep start"
                         .formatted(first)));
     String runs = project.sh("xargs <runs");
-    assertFalse(runs.contains("start start"), runs);
+    // A process that gets the signal in its first instant ignores it, and has the whole period.
+    List<Instant> times =
+        project
+            .sh(
+                "docker inspect -f '{{.State.StartedAt}} {{.State.FinishedAt}}' "
+                    + first
+                    + " slow | xargs -n1")
+            .lines()
+            .map(Instant::parse)
+            .toList();
+    assertTrue(
+        !runs.contains("start start") || times.get(0).plusSeconds(10).isBefore(times.get(1)), runs);
+    assertTrue(
+        times.get(0).isBefore(times.get(1)) && times.get(1).isBefore(times.get(2)),
+        times::toString);
     project.sh("meshctl stack rm slow");
   }
 

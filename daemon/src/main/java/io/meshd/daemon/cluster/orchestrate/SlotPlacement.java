@@ -96,7 +96,10 @@ final class SlotPlacement {
             : home.active() ? there.why() : "it is paused";
     String limit =
         wait == null
-            ? "to move without its data, drain that node"
+            ? (service.runningUpdate() != null && home.active()
+                    ? "if its update is the cause, roll that back; "
+                    : "")
+                + "to move without its data, drain that node"
             : "it moves without its data at %s, or when that node is drained"
                 .formatted(
                     Times.parse(home.updatedAt(), Instant.EPOCH)

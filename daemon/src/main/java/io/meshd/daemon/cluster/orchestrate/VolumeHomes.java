@@ -24,7 +24,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -175,14 +174,13 @@ final class VolumeHomes {
         writers.reversed().stream().filter(TaskRecord::wanted).map(TaskRecord::nodeId).findFirst();
     VolumeHome stored = service.homes().get(slot.number);
     if (stored == null) {
-      String first =
-          Objects.requireNonNullElse(
-              ofRemovedService(slot),
-              running.orElse(writers.isEmpty() ? "" : writers.getFirst().nodeId()));
-      if (first.isEmpty()) {
+      stored = ofRemovedService(slot);
+    }
+    if (stored == null) {
+      if (writers.isEmpty()) {
         return null;
       }
-      stored = new VolumeHome(first, Map.of(), null, null);
+      stored = new VolumeHome(running.orElse(writers.getFirst().nodeId()), Map.of(), null, null);
     }
     String nodeId = running.orElse(stored.nodeId());
     VolumeHome home = nodeId.equals(stored.nodeId()) ? stored : stored.movedTo(nodeId, plan.now());
@@ -196,7 +194,7 @@ final class VolumeHomes {
         .orElse(home);
   }
 
-  private @Nullable String ofRemovedService(Slot slot) {
+  private @Nullable VolumeHome ofRemovedService(Slot slot) {
     RemovedVolumes known = removed == null ? new RemovedVolumes(state) : removed;
     removed = known;
     return known.find(service, slot.number);
