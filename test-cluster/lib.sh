@@ -5,7 +5,8 @@
 #
 #   n1..nN     a node each: eth0 with 10.99.0.N/24, default route over the client
 #   client     10.99.0.254/24, in no cluster; also the outside world: 192.0.2.1 (RFC 5737) is here
-#   underlay   the bridge between them; with --direct n1 and n2 are joined by one veth instead
+#   underlay   the bridge between them; with --direct n1 and n2 are joined by one veth instead.
+#              It also has the slow, far or lossy links of test-cluster/link
 #
 # With --ipv6 they have fd00:99::N and fd00:99::254 instead, and no IPv4 address there.
 #
@@ -227,7 +228,10 @@ gone() { ! find_start "$1"; }
 
 # --- links ---------------------------------------------------------------------------------------
 
-# wire NODE: joins eth0 of the node to the bridge and gives it its address.
+# bridge_of NODE: the underlay's own, or that of the site where test-cluster/link has put the node.
+bridge_of() { if [ -s "$RUN/$1/bridge" ]; then echo "$(<"$RUN/$1/bridge")"; else echo br0; fi; }
+
+# wire NODE: joins eth0 of the node to its bridge and gives it its address.
 wire() {
   local node=$1 addr=$2 pid underlay
   pid=$(holder "$node")
@@ -236,7 +240,7 @@ wire() {
   nsenter -t "$underlay" -n ip link del "$node" 2>/dev/null || true
   nsenter -t "$underlay" -n ip link add "$node" type veth peer name eth0 netns "$pid" ||
     die "could not join $node to the underlay"
-  nsenter -t "$underlay" -n ip link set "$node" master br0 up
+  nsenter -t "$underlay" -n ip link set "$node" master "$(bridge_of "$node")" up
   offloads underlay "$node" port
   address "$node" "$addr"
 }

@@ -11,7 +11,9 @@ UNPACKED=$CACHE/programs
 # What meshd calls, what the scripts call, and what serves the demo's pages.
 BASE_PROGRAMS=(ip nft ping ps curl busybox awk find hostname mount nsenter setpriv setsid unshare)
 DOCKER_PROGRAMS=(dockerd containerd runc docker iptables)
-TEST_PROGRAMS=("${BASE_PROGRAMS[@]}" "${DOCKER_PROGRAMS[@]}" chromium conntrack debootstrap dig dnsmasq docker-compose
+LINK_PROGRAMS=(gcc /usr/include/stdio.h) # to compile link-emulator.c
+TEST_PROGRAMS=("${BASE_PROGRAMS[@]}" "${DOCKER_PROGRAMS[@]}" "${LINK_PROGRAMS[@]}"
+  chromium conntrack debootstrap dig dnsmasq docker-compose
   docker-registry ethtool git haproxy hey htpasswd iperf3 jq mke2fs nginx openssl patchelf pebble prometheus promtool redis-cli
   redis-server serf shellcheck socat strace tcpdump tshark /usr/bin/python3 /usr/lib/python3/dist-packages/docker '/usr/lib/*/faketime')
 
@@ -45,6 +47,7 @@ package_of() {
     */debian-archive-keyring.gpg) echo debian-archive-keyring ;;
     */dist-packages/docker) echo python3-docker ;;
     */faketime) echo libfaketime ;;
+    */include/stdio.h) echo libc6-dev ;;
     */ngx_stream_module.so) echo libnginx-mod-stream ;;
     *) echo "${1##*/}" ;;
   esac

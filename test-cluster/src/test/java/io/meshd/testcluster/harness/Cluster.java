@@ -348,6 +348,28 @@ public final class Cluster implements AutoCloseable {
     sh(node, "nft delete table netdev cut");
   }
 
+  /**
+   * Puts nodes at one site behind an emulated link, and sets all of its properties. The nodes stay
+   * there, so the cluster must not be a shared one. See {@code test-cluster/link --help}.
+   *
+   * @param nodes such as "n2,n3" or "client"; the first names the link
+   * @param settings such as "rtt=1200 loss=5"; empty for a perfect link
+   */
+  public void link(String nodes, String settings) {
+    script("link", (nodes + " " + settings).strip().split(" +")).orFail();
+  }
+
+  /** Returns a counter of the link that is named after the node, such as {@code up_bytes}. */
+  public long linkCounter(String node, String counter) {
+    return script("link", "--stats", node)
+        .orFail()
+        .lines()
+        .filter(line -> line.startsWith(counter + " "))
+        .mapToLong(line -> Long.parseLong(line.substring(counter.length() + 1)))
+        .findFirst()
+        .orElseThrow();
+  }
+
   /** Asks a node's port from outside for the page server's page. Empty without an answer. */
   public String page(String node, int port) {
     return shell("client").page("http://" + address(node) + ":" + port + "/");
