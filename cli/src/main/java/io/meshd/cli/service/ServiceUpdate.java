@@ -183,6 +183,9 @@ public final class ServiceUpdate extends CliCommand {
     List<String> warnings =
         new ArrayList<>(editor.send(service, rollback ? "&rollback=previous" : "", auth));
     warnings.addAll(pinning);
+    if (image != null) {
+      ComposeImageWarning.of(service.spec().root()).ifPresent(warnings::add);
+    }
     return warnings;
   }
 

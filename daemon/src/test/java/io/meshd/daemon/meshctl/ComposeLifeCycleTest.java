@@ -10,6 +10,7 @@ import com.google.common.hash.Hashing;
 import io.meshd.api.NodeContainer;
 import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
 import io.meshd.daemon.state.CommandFormat;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -373,5 +375,102 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
                 new Command.SetDesiredState(simulation.at(), running("s_db"), TaskState.SHUTDOWN)));
     compose(project, "--convert").assertFails("the task of s_db has changed during the deploy");
     assertEquals("", hostname("s_db"));
+  }
+
+  /** The manager's Engine has the usual image, and the image "storing", which has a VOLUME. */
+  private void givenImages() {
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/images/{image}/json",
+            exchange -> {
+              String image = exchange.param("image");
+              boolean stores = image.startsWith("storing") || image.startsWith("sha256:b");
+              exchange.respond(
+                  200,
+                  Map.of(
+                      "Id",
+                      "sha256:" + (stores ? "b" : "a").repeat(64),
+                      "Config",
+                      Map.of("Volumes", stores ? Map.of("/data", Map.of()) : Map.of())));
+            });
+  }
+
+  private boolean keepsVolumes(String service) {
+    return spec(service).at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES);
+  }
+
+  private String warningsOfNewImage(String service) {
+    MeshctlResult result = run("service update -d --no-resolve-image --image storing " + service);
+    result.orFail();
+    return result.err();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      scale: 1 | false
+      scale: 2 | true
+      scale: 2, volumes: [{type: volume, source: data, target: /rows}] | false
+      deploy: {mode: global} | false
+      deploy: {update_config: {order: start-first}} | true
+      """)
+  void newServiceKeepsTheVolumesOfALaterImageAndWarnsIfItCanMove(String setting, boolean moves) {
+    givenImages();
+    compose("web: {" + setting + "}").orFail();
+    String warnings = warningsOfNewImage("s_web");
+    assertTrue(keepsVolumes("s_web"));
+    assertEquals(moves, warnings.contains("starts on another node"), warnings);
+    assertFalse(warnings.contains("each new task"), warnings);
+  }
+
+  @Test
+  void serviceBesideAnOldNodeWarnsOfANewImageUntilADeployReplacesItsTasks() {
+    givenImages();
+    describeNode(3, "meshd.log-format", "15");
+    compose("{web: {scale: 3}, other: {scale: 2}}").orFail();
+    assertEquals("1/1/1", spread("s_web"));
+    assertTrue(warningsOfNewImage("s_other").contains("it is empty in each new task"));
+
+    describeNode(3, "meshd.log-format", "" + CommandFormat.CURRENT);
+    List<String> tasks = running("s_web");
+    compose("web: {scale: 3}").orFail();
+    assertEquals(tasks, running("s_web"));
+    compose("web: {scale: 3, command: [v2]}").orFail();
+    assertTrue(keepsVolumes("s_web"));
+  }
+
+  @Test
+  void imageWithAVolumeTiesASpreadServiceUnlessItsNodesHaveThatVolumeAlready() {
+    givenImages();
+    compose("{web: {scale: 3}, other: {scale: 3}}").orFail();
+    compose("web: {scale: 3, image: storing}").orFail();
+    assertEquals("3/0/0", spread("s_web"));
+    meshctl("service update --no-resolve-image --image storing s_other");
+    compose("other: {scale: 3, image: storing}").assertFails("either may have data");
+  }
+
+  @Test
+  void takeoverUnderAnotherNameIsRefusedAndSoIsAMissingExternalVolume() {
+    Map<String, Object> volume =
+        Map.of("Name", "s_data", "Labels", Map.of("com.docker.compose.project", "s"));
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/volumes",
+            exchange -> exchange.respond(200, Map.of("Volumes", List.of(volume))));
+    String db = "db: {volumes: [{type: volume, source: data, target: /data}]}";
+    run("stack deploy --compose t", new ResolvedProject(db, "volumes: {data: {name: t_data}}"))
+        .assertFails("volume s_data would stay behind");
+    run(
+            "stack deploy --compose s",
+            new ResolvedProject(db, "volumes: {data: {name: rows, external: true}}"))
+        .assertFails("the external volume rows does not exist");
   }
 }

@@ -156,7 +156,7 @@ public final class ComposePlan {
       payloads.forEach(kind -> kind.attach(service));
       images.translate(service);
       lifeCycle.apply(service, images.volumes(service));
-      node.place(service);
+      node.place(service, images);
       service.labels().put(ComposeLabels.DIRECTORY, project.directory().toString());
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);

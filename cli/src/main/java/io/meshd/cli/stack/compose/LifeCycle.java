@@ -121,7 +121,9 @@ final class LifeCycle {
 
   /**
    * With these mounts in the spec, the scheduler, drains and doctor know of the data. By {@link
-   * ComposeLabels#KEEP_VOLUMES} the node adds those that this manager cannot know.
+   * ComposeLabels#KEEP_VOLUMES} the node adds those that this manager cannot know, and those of a
+   * later {@code service update --image}. Adding that label replaces the tasks, so {@link
+   * ServiceSender} gives it to a deployed service that is not plain only with another such change.
    */
   private void mountImageVolumes(PlannedService service, Optional<Set<String>> volumes) {
     JsonNode old = service.deployed.at("/Spec/TaskTemplate/ContainerSpec");
@@ -141,9 +143,10 @@ final class LifeCycle {
     }
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));
+    service.mayKeepVolumes = stack.nodes().values().stream().noneMatch(LifeCycle::isTooOld);
     if (service.isPlain()
         || old.path("Labels").has(ComposeLabels.KEEP_VOLUMES)
-        || (unknown && stack.nodes().values().stream().noneMatch(LifeCycle::isTooOld))) {
+        || (service.mayKeepVolumes && (unknown || service.deployed.isMissingNode()))) {
       service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
     } else if (unknown) {
       service.file.warn(

@@ -43,6 +43,9 @@ final class PlannedService {
   /** Whether it has Compose's life cycle; {@link LifeCycle} decides that. */
   boolean likeCompose;
 
+  /** Whether it has that life cycle, and all nodes know {@link ComposeLabels#KEEP_VOLUMES}. */
+  boolean mayKeepVolumes;
+
   /** What it keeps of the task that ran when it was converted; null if there was none. */
   @Nullable KeptTask kept;
 

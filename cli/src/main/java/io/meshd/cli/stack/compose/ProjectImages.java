@@ -1,5 +1,6 @@
 package io.meshd.cli.stack.compose;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
@@ -232,7 +233,12 @@ final class ProjectImages {
    * the manager's Engine lacks the image.
    */
   Optional<Set<String>> volumes(PlannedService service) {
-    return Optional.of(ImageVersion.of(service.spec).reference())
+    return volumes(service.spec);
+  }
+
+  /** The same for the image of any spec. */
+  Optional<Set<String>> volumes(JsonNode spec) {
+    return Optional.of(ImageVersion.of(spec).reference())
         .filter(reference -> !reference.isEmpty())
         .map(manager::inspect)
         .filter(image -> !image.isMissingNode())

@@ -12,6 +12,7 @@ import io.meshd.cli.command.TaskWaits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,7 @@ final class ProjectNode {
         .equals(constraint(nodeId));
   }
 
-  void place(PlannedService service) {
+  void place(PlannedService service, ProjectImages images) {
     service.labels().put(ComposeLabels.NODE, id);
     KeptTask kept = service.kept;
     if (service.hasOwnPlacement()) {
@@ -99,7 +100,7 @@ final class ProjectNode {
     } else if (!service.localNeeds.isEmpty()
         || (kept != null && service.isPlain())
         || (takesPlainServices && (service.isPlain() || !service.imageVolumes.isEmpty()))) {
-      tieToProjectNode(service);
+      tieToProjectNode(service, images);
     } else if (service.isPlain()) {
       report.warn(
           "the project's node %s runs no tasks, so its services are spread over the other nodes, unlike under Compose"
@@ -151,7 +152,7 @@ final class ProjectNode {
     return stack.nodes().get(nodeId);
   }
 
-  private void tieToProjectNode(PlannedService service) {
+  private void tieToProjectNode(PlannedService service, ProjectImages images) {
     Nodes.Node node = tie(service, id);
     if (node == null) {
       report.refuse(
@@ -168,7 +169,7 @@ final class ProjectNode {
       checkUnseenEngine(node);
     }
     requirePermissions(service, HostPermissions.of(node.description().engine().labels()));
-    requireNoMove(service);
+    requireNoMove(service, images);
     checkOverlap(service);
   }
 
@@ -240,7 +241,7 @@ final class ProjectNode {
   /**
    * A service that had its own placement, or came from a stack file, may have its data elsewhere.
    */
-  private void requireNoMove(PlannedService service) {
+  private void requireNoMove(PlannedService service, ProjectImages images) {
     JsonNode old = service.deployed.path("Spec");
     boolean wasTied =
         wasTied(service.deployed, old.path("Labels").path(ComposeLabels.NODE).asText());
@@ -249,7 +250,8 @@ final class ProjectNode {
     // The spec names neither the nodes of bind mounts nor the volumes that a node has added.
     if (PlannedService.mounts(old, "bind").anyMatch(mount -> !mount.path("ReadOnly").asBoolean())
         || (!service.imageVolumes.isEmpty()
-            && old.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES))) {
+            && old.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES)
+            && !images.volumes(old).map(Set::isEmpty).orElse(false))) {
       stack.tasks(service.deployed).stream()
           .filter(task -> task.is(TaskState.RUNNING))
           .forEach(task -> holders.add(stack.hostname("" + task.nodeId())));

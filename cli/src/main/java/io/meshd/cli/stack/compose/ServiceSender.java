@@ -94,6 +94,9 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
         !stack.hasLiveTask(now)
             || service.dependencies.stream()
                 .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
+    if (service.mayKeepVolumes && (restart || (!service.isConverted() && differs(service, now)))) {
+      service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
+    }
     service.task.put(
         "ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
     post(ExistingStack.updatePath(Paths.SERVICES, now), service);
