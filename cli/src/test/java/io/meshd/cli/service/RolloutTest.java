@@ -69,4 +69,22 @@ class RolloutTest {
     assertEquals(expected, verdict.state());
     assertEquals(text, verdict.text());
   }
+
+  @ParameterizedTest
+  @CsvSource({"running, WAITING", "shutdown, DONE"})
+  void isNotDoneWhileATaskOfTheOldSpecIsMeantToRun(String desired, Rollout.State expected)
+      throws IOException {
+    String task =
+        """
+        {"ID": "%s", "Slot": 1, "DesiredState": "%2$s", "Status": {"State": "%2$s"}}
+        """;
+    Rollout rollout =
+        new Rollout(
+            Json.MAPPER.readValue("{\"Spec\": {\"TaskTemplate\": {}}}", Services.Service.class),
+            List.of(Json.MAPPER.readValue(task.formatted("new", "running"), Tasks.Task.class)),
+            List.of(Json.MAPPER.readValue(task.formatted("old", desired), Tasks.Task.class)),
+            0,
+            Map.of());
+    assertEquals(expected, rollout.judge(Instant.EPOCH).state());
+  }
 }

@@ -191,6 +191,25 @@ class ComposeDeployTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void globalServiceWithAVolumeIsNotTied() {
+    compose("agent: {" + VOLUME + ", deploy: {mode: global}}").orFail();
+    assertEquals("1/1/1", spread("s_agent"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "network_mode: host, networks: null",
+        "extra_hosts: [gateway=host-gateway]",
+        "ports: [{host_ip: 127.0.0.1, target: 80}]",
+        "volumes: [{type: bind, source: /, target: /host, read_only: true}]"
+      })
+  void eachNeedOfTheNodeTiesAReplicatedService(String setting) {
+    compose("web: {scale: 2, " + setting + "}").assertPrints("s_web is tied to host1");
+    assertEquals("2/0/0", spread("s_web"));
+  }
+
+  @Test
   void nodeLabelOutlastsTheServicesAndMovesTheProject() {
     String project = "db: {" + VOLUME + "}";
     compose(project).orFail();

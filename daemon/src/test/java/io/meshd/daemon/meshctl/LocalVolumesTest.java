@@ -328,6 +328,23 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void imageOfAnotherPlatformFailsTheUpdateAndKeepsTheTask() {
+    String file =
+        """
+        db:
+          TaskTemplate:
+            ContainerSpec: {Image: %1$s, Mounts: [{Type: volume, Source: rows, Target: /rows}]}
+            Placement: {Platforms: [{Architecture: %1$s, OS: linux}]}
+        """;
+    givenStack(file.formatted("amd64"));
+    List<String> old = running("s_db");
+    assertEquals(1, old.size());
+    deploy(file.formatted("s390x")).assertFails("paused", "unsupported platform");
+    pass(600);
+    assertEquals(old, running("s_db"));
+  }
+
+  @Test
   void updateFailsOnAPausedNodeAndACrashedTaskWaitsThere() {
     givenDatabase(VOLUME + " --update-failure-action rollback");
     meshctl("node update --availability pause host2");
