@@ -1,4 +1,7 @@
-/** Writes the Debian package's manuals and shell completion from the commands themselves. */
+/**
+ * Writes the Debian package's manuals and shell completion from the commands themselves, and reads
+ * the pages of docs/ for tests.
+ */
 @NullMarked
 package io.meshd.packaging;
 

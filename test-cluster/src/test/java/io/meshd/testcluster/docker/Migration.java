@@ -2,7 +2,7 @@ package io.meshd.testcluster.docker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.testcluster.docs.DocPages;
+import io.meshd.packaging.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.meshd.testcluster.docker;
 
-import io.meshd.testcluster.docs.DocPages;
+import io.meshd.packaging.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import io.meshd.testcluster.harness.LongTier;

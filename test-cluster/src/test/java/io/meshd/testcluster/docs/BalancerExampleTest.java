@@ -1,5 +1,6 @@
 package io.meshd.testcluster.docs;
 
+import io.meshd.packaging.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import io.meshd.testcluster.harness.ServiceCommands;

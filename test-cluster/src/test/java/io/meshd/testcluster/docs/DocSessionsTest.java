@@ -3,6 +3,7 @@ package io.meshd.testcluster.docs;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.meshd.packaging.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.SharedCluster;
 import java.nio.file.Path;

@@ -3,7 +3,8 @@ package io.meshd.testcluster.docs;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.testcluster.docs.DocPages.Step;
+import io.meshd.packaging.DocPages;
+import io.meshd.packaging.DocPages.Step;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import java.nio.file.Path;

@@ -2,8 +2,9 @@ package io.meshd.testcluster.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.testcluster.docs.DocPages.Block;
-import io.meshd.testcluster.docs.DocPages.Step;
+import io.meshd.packaging.DocPages;
+import io.meshd.packaging.DocPages.Block;
+import io.meshd.packaging.DocPages.Step;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;

@@ -1,6 +1,6 @@
 package io.meshd.testcluster.hosts;
 
-import io.meshd.testcluster.docs.DocPages;
+import io.meshd.packaging.DocPages;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;

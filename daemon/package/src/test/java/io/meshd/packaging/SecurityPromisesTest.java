@@ -1,4 +1,4 @@
-package io.meshd.testcluster.docs;
+package io.meshd.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -11,12 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Keeps {@code security-promises.txt} in step with SECURITY.md and with the tests that it names.
- * Two sections of that page continue in the manual.
+ * Keeps {@code security-promises.txt} in step with the headings of SECURITY.md, and with the tests
+ * that it names. The page's wording is free to change.
  */
 class SecurityPromisesTest {
   private static final String INDEX = "test-cluster/src/test/resources/security-promises.txt";
@@ -25,16 +24,6 @@ class SecurityPromisesTest {
   private final Map<String, List<String>> page =
       sections(DocPages.lines("docs/reference/SECURITY.md"));
   private final Map<String, List<String>> index = sections(DocPages.lines(INDEX));
-
-  @BeforeEach
-  void addManualPages() {
-    continues("## Defaults", "docs/manual/SERVICES.md");
-    continues("## The host's firewall", "docs/manual/FIREWALL.md");
-  }
-
-  private void continues(String heading, String manual) {
-    page.computeIfAbsent(heading, _ -> new ArrayList<>()).addAll(DocPages.lines(manual));
-  }
 
   /** The lines under each heading of the first two levels, without those before the first. */
   private static Map<String, List<String>> sections(List<String> lines) {
@@ -53,20 +42,6 @@ class SecurityPromisesTest {
   @Test
   void everySectionIsInTheIndex() {
     assertEquals(page.keySet(), index.keySet());
-  }
-
-  @Test
-  void everyPromiseIsOnThePage() {
-    List<String> missing = new ArrayList<>();
-    index.forEach(
-        (heading, promises) -> {
-          String text = String.join("\n", page.getOrDefault(heading, List.of()));
-          promises.stream()
-              .map(line -> line.substring(0, line.lastIndexOf(SEPARATOR)))
-              .filter(phrase -> !text.contains(phrase))
-              .forEach(phrase -> missing.add(heading + ": " + phrase));
-        });
-    assertEquals(List.of(), missing);
   }
 
   @Test

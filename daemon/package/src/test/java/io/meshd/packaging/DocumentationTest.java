@@ -1,8 +1,8 @@
-package io.meshd.testcluster.docs;
+package io.meshd.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.testcluster.docs.DocPages.Block;
+import io.meshd.packaging.DocPages.Block;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,14 +14,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks the README and docs/: a test types every command, every link leads somewhere, and every
- * class that a page names exists. {@link DocSessionsTest} types the sessions.
+ * class that a page names exists. {@code DocSessionsTest} types the sessions.
  */
-@Tag("core")
 class DocumentationTest {
   private static final String BESIDE_DOCKER_SWARM =
       "MigrationTest: types such commands beside a Docker Swarm";

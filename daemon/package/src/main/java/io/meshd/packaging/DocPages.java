@@ -1,6 +1,5 @@
-package io.meshd.testcluster.docs;
+package io.meshd.packaging;
 
-import io.meshd.testcluster.harness.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -11,32 +10,42 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads the README and the pages of docs/ for tests. The opening line of a {@code ```} block says
- * what the block is:
+ * Reads the README and the pages of docs/ for the tests of this module and of test-cluster. The
+ * opening line of a {@code ```} block says what the block is:
  *
  * <ul>
- *   <li>no word: a session, typed by {@link DocSessionsTest}. A line with a prompt ({@code n1# },
+ *   <li>no word: a session, typed by {@code DocSessionsTest}. A line with a prompt ({@code n1# },
  *       {@code client# }) is a command; the lines below it are its answer.
- *   <li>{@code sh}: commands for a place other than the nodes of test-cluster. {@link
+ *   <li>{@code sh}: commands for a place other than the nodes of test-cluster. {@code
  *       DocumentationTest} lists which test types them.
  *   <li>{@code text}, {@code yaml} and others: to read, not to type.
  * </ul>
  */
 public final class DocPages {
   static final String SESSION = "";
-  static final String SHELL = "sh";
+  public static final String SHELL = "sh";
 
-  static final Path ROOT = Cluster.folder().resolve("..").normalize();
+  public static final Path ROOT = root();
   private static final Pattern PROMPT = Pattern.compile("(n[1-3]|client)# (.*)");
 
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
   private DocPages() {}
+
+  /** Tests run in their module's directory. */
+  private static Path root() {
+    Path directory = Path.of("").toAbsolutePath();
+    while (!Files.exists(directory.resolve("mvnw"))) {
+      directory = Objects.requireNonNull(directory.getParent(), "not inside the project");
+    }
+    return directory;
+  }
 
   /**
    * A block between {@code ```}.
@@ -44,7 +53,7 @@ public final class DocPages {
    * @param page its path from the root of the project
    * @param line number of the opening line
    */
-  record Block(String page, int line, String kind, List<String> lines) {
+  public record Block(String page, int line, String kind, List<String> lines) {
     String place() {
       return page + ":" + line;
     }
@@ -55,10 +64,10 @@ public final class DocPages {
    *
    * @param place page and line, for messages
    */
-  record Step(String place, String node, String command, List<String> answer) {}
+  public record Step(String place, String node, String command, List<String> answer) {}
 
   /** Paths of all pages: the README, then those below docs/ by file name. */
-  static List<String> all() {
+  public static List<String> all() {
     try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
       return Stream.concat(
               Stream.of("README.md"),
@@ -93,7 +102,7 @@ public final class DocPages {
     }
   }
 
-  static List<String> lines(String page) {
+  public static List<String> lines(String page) {
     try {
       return Files.readAllLines(ROOT.resolve(page));
     } catch (IOException e) {
@@ -101,7 +110,7 @@ public final class DocPages {
     }
   }
 
-  static List<Block> blocks(String page) {
+  public static List<Block> blocks(String page) {
     List<Block> blocks = new ArrayList<>();
     Block open = null;
     int number = 0;
@@ -148,7 +157,7 @@ public final class DocPages {
   }
 
   /** The commands of all sessions of a page, in order. */
-  static List<Step> steps(String page) {
+  public static List<Step> steps(String page) {
     return blocks(page).stream()
         .filter(block -> block.kind().equals(SESSION))
         .flatMap(block -> steps(block).stream())
@@ -156,7 +165,7 @@ public final class DocPages {
   }
 
   /** The commands of a block that begins with a prompt. */
-  static List<Step> steps(Block block) {
+  public static List<Step> steps(Block block) {
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i < block.lines().size(); i++) {
       String line = block.lines().get(i);
