@@ -144,6 +144,23 @@ class AllowToTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void automaticRollbackRemovesANewListButNotOneThatWasAuditedFirst() {
+    givenEngine28(1, 2, 3);
+    givenService("web", "--network net --update-failure-action rollback", "v1");
+    String restrict = "service update -d --label-add " + LIST + "none ";
+    meshctl(restrict + "--args exit=1 web");
+    pass(60);
+    assertFalse(task().spec().hasRestrictedEgress());
+
+    meshctl(restrict + "--label-add io.meshd.policy-mode=audit web");
+    pass(60);
+    scriptNewTasks("exit=1");
+    meshctl("service update -d --label-rm io.meshd.policy-mode web");
+    pass(60);
+    assertEquals(new EgressPolicy(List.of(), false), EgressPolicy.of(task(), machine.state()));
+  }
+
+  @Test
   void publicExcludesAdvertisedAndFloatingAddresses() {
     givenService("web", "-p published=80,target=80,floating-ip=203.0.113.5", "v1");
     Set<String> excluded = EgressPolicy.notPublic(machine.state());

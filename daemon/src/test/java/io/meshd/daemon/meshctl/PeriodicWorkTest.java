@@ -59,4 +59,15 @@ class PeriodicWorkTest extends MeshctlOnSimulation {
   private int runs() {
     return simulation.tasks(task -> !task.nodeId().isEmpty()).size();
   }
+
+  /** The nightly job of RECIPES.md. */
+  @Test
+  void forcedUpdateRunsAJobAgainAndExitsWithItsResult() {
+    givenService("backup", "--mode replicated-job --restart-condition none", "run=10s exit=0");
+    MeshctlResult first = run("service update --force --quiet backup");
+    first.orFail();
+    first.assertTookSeconds(10, 20);
+    scriptNewTasks("run=10s exit=3");
+    run("service update --force --quiet backup").assertFails("job failed");
+  }
 }
