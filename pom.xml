@@ -111,6 +111,12 @@
           <exclusion><groupId>com.typesafe</groupId><artifactId>*</artifactId></exclusion>
         </exclusions>
       </dependency>
+      <!-- Libraries of Atomix and Jackson, in newer releases of the same major versions. -->
+      <dependency><groupId>com.esotericsoftware</groupId><artifactId>kryo</artifactId><version>4.0.3</version></dependency>
+      <dependency><groupId>com.esotericsoftware</groupId><artifactId>minlog</artifactId><version>1.3.1</version></dependency>
+      <dependency><groupId>com.esotericsoftware</groupId><artifactId>reflectasm</artifactId><version>1.11.9</version></dependency>
+      <dependency><groupId>org.objenesis</groupId><artifactId>objenesis</artifactId><version>2.6</version></dependency>
+      <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.7</version></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>${commons-lang3.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>

@@ -35,7 +35,6 @@ public final class Licenses {
   /** Licenses by group, where a POM has only a name such as "BSD", or none. */
   private static final Map<String, String> READ_BY_HAND =
       Map.ofEntries(
-          Map.entry("org.ow2.asm", "BSD-3-Clause"),
           Map.entry("com.google.re2j", "BSD-3-Clause"),
           Map.entry("org.bouncycastle", "MIT"),
           Map.entry(OWN_GROUP, APACHE));
