@@ -54,18 +54,17 @@ public final class Lookup {
       named = List.of(task(state, reference));
     }
     // A container that is not healthy yet is the one that an operator wants to look into.
+    String advice =
+        named.isEmpty()
+            ? "a task is SERVICE.SLOT, or SERVICE.NODE in a global service"
+            : "`meshctl service ps %s` says why".formatted(named.getFirst().serviceName());
     return named.stream()
         .filter(task -> task.status().started() || task.status().state() == TaskState.STARTING)
         .min(
             Comparator.comparing((TaskRecord task) -> !isUp(state.nodes().get(task.nodeId())))
                 .thenComparing(task -> !task.running())
                 .thenComparing(TaskRecord::name))
-        .orElseThrow(
-            () ->
-                new ApiException(
-                    409,
-                    reference
-                        + " has no running task; a task is SERVICE.SLOT, or SERVICE.NODE in a global service"));
+        .orElseThrow(() -> new ApiException(409, reference + " has no running task; " + advice));
   }
 
   private static boolean isUp(@Nullable NodeRecord node) {
