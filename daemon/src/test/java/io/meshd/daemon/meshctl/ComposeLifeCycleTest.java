@@ -454,8 +454,7 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
     compose("other: {scale: 3, image: storing}").assertFails("either may have data");
   }
 
-  @Test
-  void takeoverUnderAnotherNameIsRefusedAndSoIsAMissingExternalVolume() {
+  private void givenVolumeOfCompose() {
     Map<String, Object> volume =
         Map.of("Name", "s_data", "Labels", Map.of("com.docker.compose.project", "s"));
     server
@@ -465,6 +464,11 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
             "GET",
             "/volumes",
             exchange -> exchange.respond(200, Map.of("Volumes", List.of(volume))));
+  }
+
+  @Test
+  void takeoverUnderAnotherNameIsRefusedAndSoIsAMissingExternalVolume() {
+    givenVolumeOfCompose();
     String db = "db: {volumes: [{type: volume, source: data, target: /data}]}";
     run("stack deploy --compose t", new ResolvedProject(db, "volumes: {data: {name: t_data}}"))
         .assertFails("volume s_data would stay behind");
@@ -472,5 +476,23 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
             "stack deploy --compose s",
             new ResolvedProject(db, "volumes: {data: {name: rows, external: true}}"))
         .assertFails("the external volume rows does not exist");
+  }
+
+  @Test
+  void takeoverWarnsOnceOfAnAnonymousVolume() {
+    givenVolumeOfCompose();
+    NodeContainer.Mounted mount = new NodeContainer.Mounted(anonymous("c"), "/rows", true);
+    otherContainers.add(new NodeContainer("c", "s-db-1", null, "s", "db", null, List.of(mount)));
+    String project = "db: {volumes: [{type: volume, target: /rows}]}";
+    String warnings = compose(project, "--dry-run").err();
+    assertEquals(1, warnings.lines().filter(line -> line.contains("/rows")).count(), warnings);
+    otherContainers.clear();
+    assertTrue(compose(project, "--dry-run").err().contains("/rows starts empty"));
+  }
+
+  @Test
+  void dryRunWithoutARegistryNamesAMissingImage() {
+    String warnings = compose("web: {}", "--dry-run --resolve-image never").err();
+    assertTrue(warnings.contains("this node does not have image"), warnings);
   }
 }

@@ -201,10 +201,11 @@ record ExistingData(
     }
   }
 
-  private static void warnOfEmptyVolumes(PlannedService service, Set<String> existing) {
+  private void warnOfEmptyVolumes(PlannedService service, Set<String> existing) {
     for (JsonNode mount : PlannedService.mounts(service.spec, "volume").toList()) {
       String name = mount.path("Source").asText();
-      if (name.endsWith(MountSettings.PER_REPLICA)) {
+      if (name.endsWith(MountSettings.PER_REPLICA)
+          && !hasContainerWith(service, mount.path("Target").asText())) {
         service.file.warn(
             "%s %s, because Compose's anonymous volume stays behind"
                 .formatted(
@@ -214,6 +215,16 @@ record ExistingData(
                         : "starts empty"));
       }
     }
+  }
+
+  /** Whether {@link #nameAnonymousVolumes} has already warned of the volume at that target. */
+  private boolean hasContainerWith(PlannedService service, String target) {
+    return stack.containers(stack.calledNode()).orElse(List.of()).stream()
+        .filter(
+            one -> stack.name().equals(one.project()) && service.key.equals(one.projectService()))
+        .flatMap(one -> one.mounts().stream())
+        .anyMatch(
+            mount -> ComposeLabels.isAnonymous(mount.source()) && mount.target().equals(target));
   }
 
   /** Pruning comes last, so a renamed database would run twice on its files. */

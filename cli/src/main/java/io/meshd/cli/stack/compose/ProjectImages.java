@@ -159,6 +159,12 @@ final class ProjectImages {
     ImageChoice choice = choice(service);
     if (isBuilt(service) && choice.version().isEmpty()) {
       refuseMissingBuild(service);
+    } else if (choice.version().isEmpty()
+        && !choice.mayAskRegistry()
+        && !manager.has(name(service).text())) {
+      image.warn(
+          "this node does not have %s, and the deploy asks no registry: the tasks fail unless their nodes have it or can pull it"
+              .formatted(name(service)));
     }
     ImageVersion version =
         keepsVersions && !service.deployed.isMissingNode()
