@@ -67,6 +67,7 @@ final class Convergence {
         Optional<Rollout> last = poll.attempt(() -> reader.service(reference)).filter(wait::isOver);
         if (last.isPresent()) {
           last.get().volumeWarnings().forEach(session.err()::println);
+          last.get().unreadyNodeWarnings().forEach(session.err()::println);
           return 0;
         }
         clock.pause(POLL);

@@ -412,4 +412,17 @@ public record Rollout(
             .map(move -> "WARNING: " + volumes.text(service.spec().name(), move))
             .toList();
   }
+
+  /** A line for each node of which it is not known yet whether it will run this global service. */
+  List<String> unreadyNodeWarnings() {
+    return nodes.values().stream()
+        .filter(node -> isGlobal() && !isJob() && node.spec().is(Availability.ACTIVE))
+        .filter(node -> !TaskWaits.isReady(node) && !node.status().state().equals("down"))
+        .filter(node -> current.stream().noneMatch(task -> node.id().equals(task.nodeId())))
+        .map(
+            node ->
+                "WARNING: %s, and has no task of this service".formatted(TaskWaits.describe(node)))
+        .sorted()
+        .toList();
+  }
 }

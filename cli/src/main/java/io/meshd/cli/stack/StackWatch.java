@@ -83,6 +83,20 @@ final class StackWatch {
           && clock.nanoTime() - startedNanos >= Rollout.STABLE.toNanos();
     }
 
+    /** Why a service that has converged is not done yet; empty for any other. */
+    String missingProof() {
+      if (verdict.state() != Rollout.State.DONE) {
+        return "";
+      }
+      Duration left = verdict.proof().minusNanos(clock.nanoTime() - sinceNanos);
+      return ", but it must stay so for another %d s, %s"
+          .formatted(
+              Math.max(1, left.toSeconds()),
+              rollout.lastCrash().isPresent()
+                  ? "because a task has failed recently"
+                  : "until the end of its monitor time");
+    }
+
     Optional<String> awaited() {
       return verdict.awaitedService();
     }
@@ -140,12 +154,7 @@ final class StackWatch {
       String rest =
           own()
               .filter(one -> !one.is(Rollout.State.DONE))
-              .map(
-                  one ->
-                      one.describe(
-                          one.verdict.state() == Rollout.State.DONE
-                              ? ", but not for long enough"
-                              : ""))
+              .map(one -> one.describe(one.missingProof()))
               .collect(Collectors.joining());
       throw new Failure(
           "stack %s has not converged after %s, and its deploy continues:%s"

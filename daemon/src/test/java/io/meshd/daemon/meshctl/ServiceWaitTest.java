@@ -73,6 +73,14 @@ class ServiceWaitTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void createOfAGlobalServiceNamesANodeThatIsNotReady() {
+    silenceNode(3);
+    MeshctlResult result = run("service create --no-resolve-image --mode global image");
+    result.orFail();
+    assertEquals("WARNING: node host3 is not ready, and has no task of this service", result.err());
+  }
+
+  @Test
   void oneShotServiceConvergesByCompleting() {
     run("service create --no-resolve-image --name web --restart-condition none image exit=0")
         .assertPrints("verify: Service converged");

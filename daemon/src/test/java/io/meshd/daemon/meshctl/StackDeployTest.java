@@ -78,6 +78,18 @@ class StackDeployTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void timeoutSaysWhyARunningServiceIsNotDone() {
+    deploy("web: {UpdateConfig: {Monitor: 60s}}", "--timeout 20s")
+        .assertFails("1/1 running, but it must stay so for another", "its monitor time");
+    scriptNewTasks("run=40s exit=1");
+    deploy("db: {}", "--detach").orFail();
+    pass(10);
+    scriptNewTasks("");
+    pass(40);
+    deploy("db: {}", "--timeout 10s").assertFails("because a task has failed recently");
+  }
+
+  @Test
   void failsWhenTheRestartAttemptsAreUsedUp() {
     deploy("web: {Script: rejected, TaskTemplate: {RestartPolicy: {MaxAttempts: 1}}}")
         .assertFails("s_web: its restart policy allows no further attempt", "No such image");
