@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A row of the member table; this node has one too. Only {@link MemberTable} changes it. */
 public final class GossipPeer {
+  /** A member that has paused answers late too, which must not hide its death for long. */
+  private static final long LONGEST_ROUND_TRIP = 3_000_000_000L;
+
   final String name;
   Address address;
   Bytes meta = Bytes.EMPTY;
@@ -80,6 +83,11 @@ public final class GossipPeer {
   /** Time from the last direct ping to its ack, in nanoseconds; -1 before the first. */
   public long roundTripNanos() {
     return roundTripNanos;
+  }
+
+  /** Nanoseconds that a time limit allows for one round trip to this member. */
+  public long allowance() {
+    return Math.clamp(roundTripNanos, 0, LONGEST_ROUND_TRIP) * 3 / 2;
   }
 
   /** Tags from the meta data; empty for a memberlist node without serf. */

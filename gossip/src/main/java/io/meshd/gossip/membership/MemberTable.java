@@ -209,7 +209,7 @@ public final class MemberTable {
 
   private Timers.Timer declareDeadAfter(GossipPeer peer, long nanos) {
     return timers.deadline(
-        nanos,
+        nanos + peer.allowance(), // the suspicion goes to the member, and its refutation back
         () -> {
           if (peer.state == Liveness.SUSPECT) {
             dead(new Dead(peer.incarnation, peer.name, self.name));

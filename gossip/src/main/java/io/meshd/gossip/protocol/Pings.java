@@ -129,7 +129,9 @@ final class Pings {
       this.request = request;
       this.from = from;
       seqNo = open(this);
-      timeout = timers.after(timing.probeTimeout().toNanos(), this::timedOut);
+      GossipPeer target = members.peer(request.node());
+      long allowance = target == null ? 0 : target.allowance();
+      timeout = timers.after(Math.max(timing.probeTimeout().toNanos(), allowance), this::timedOut);
       byte[] ping = PacketCodec.encode(ping(seqNo, request.node()));
       send(request.node(), new Address(request.target(), request.port()), ping);
     }

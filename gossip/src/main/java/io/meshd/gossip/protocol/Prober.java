@@ -29,12 +29,18 @@ import org.jspecify.annotations.Nullable;
  * 1000 ms   no ack: the member is suspected, and each asked member that sent no nack raises
  *           this node's health score; with a score of n it takes n seconds longer
  * </pre>
+ *
+ * <p>An ack still measures the round trip when its probe has ended. Both waits follow that
+ * measurement, so a slow member is suspected once at most. The next probe does not wait for it.
  */
 final class Prober {
   private static final int NACKS_SINCE_PROTOCOL = 4;
 
   /** Wait after a refused stream, for acks through other members. */
   private static final long REFUSED_WAIT_NANOS = 200_000_000;
+
+  /** How long an ack may come after its ping. */
+  private static final long LATE_ACK_NANOS = 10_000_000_000L;
 
   private final MemberTable members;
   private final Pings pings;
@@ -94,8 +100,13 @@ final class Prober {
     private final GossipPeer peer;
     private final long began = timers.nanos();
     private final long incarnation;
-    private boolean late;
-    private long seqNo;
+    private long directSeqNo;
+    private boolean acked;
+
+    /** Of the pings through others and over a stream; -1 before them. */
+    private long seqNo = -1;
+
+    private boolean followed;
     private int nacksMissing;
     private boolean nacksWanted;
     private @Nullable Timer step;
@@ -106,8 +117,8 @@ final class Prober {
     }
 
     void begin() {
-      seqNo = pings.open(this);
-      byte[] ping = PacketCodec.encode(pings.ping(seqNo, peer.name()));
+      directSeqNo = pings.open(new DirectAck());
+      byte[] ping = PacketCodec.encode(pings.ping(directSeqNo, peer.name()));
       if (peer.state() == Liveness.ALIVE) {
         packets.send(peer, ping);
       } else {
@@ -116,11 +127,33 @@ final class Prober {
         Suspect suspect = new Suspect(peer.incarnation(), peer.name(), self);
         packets.send(peer, ping, PacketCodec.encode(suspect));
       }
-      step = timers.after(timing.probeTimeout().toNanos(), this::askOthers);
+      long timeout = timing.probeTimeout().toNanos();
+      step = timers.after(Math.max(timeout, peer.allowance()), this::askOthers);
+      if (isSlow(peer)) {
+        follow();
+      }
+    }
+
+    private boolean isSlow(GossipPeer member) {
+      return 2 * member.allowance() > timing.probeTimeout().toNanos();
+    }
+
+    /** Only the ack to the first ping has not come through another member. */
+    private final class DirectAck implements Pings.AckListener {
+      @Override
+      public void ack() {
+        acked = true;
+        pings.forget(directSeqNo);
+        peer.answeredAfter(timers.nanos() - began);
+        Probe.this.ack();
+      }
+
+      @Override
+      public void nack() {}
     }
 
     private void askOthers() {
-      late = true;
+      seqNo = pings.open(this);
       counters.add(GossipCounter.PROBES_LATE);
       List<GossipPeer> helpers =
           members
@@ -130,7 +163,7 @@ final class Prober {
         boolean nack = helper.versions().protocolMax() >= NACKS_SINCE_PROTOCOL;
         if (nack) {
           nacksWanted = true;
-          nacksMissing++;
+          nacksMissing += isSlow(helper) ? 0 : 1;
         }
         packets.send(
             helper,
@@ -145,7 +178,9 @@ final class Prober {
       }
       long whole = members.awareness().scale(timing.probeInterval().toNanos());
       // Not by the clock: a pause of this process must not shorten the second attempt.
-      long left = Math.max(1, whole - timing.probeTimeout().toNanos());
+      // A stream takes two round trips.
+      long left =
+          Math.max(Math.max(1, whole - timing.probeTimeout().toNanos()), 2 * peer.allowance());
       step = timers.deadline(left, this::fail);
       transport.request(
           peer.address(),
@@ -181,9 +216,6 @@ final class Prober {
     public void ack() {
       if (isPending()) {
         members.awareness().add(-1);
-        if (!late) { // a late ack may have come through another member
-          peer.answeredAfter(timers.nanos() - began);
-        }
         end();
       }
     }
@@ -216,8 +248,19 @@ final class Prober {
         step = null;
       }
       pings.forget(seqNo);
-      long due = began + timing.probeInterval().toNanos() - timers.nanos();
-      timers.after(Math.max(0, due), Prober.this::probeNext);
+      if (!acked) {
+        timers.after(LATE_ACK_NANOS, () -> pings.forget(directSeqNo));
+      }
+      follow();
+    }
+
+    /** Schedules the next probe, once. */
+    private void follow() {
+      if (!followed) {
+        followed = true;
+        long due = began + timing.probeInterval().toNanos() - timers.nanos();
+        timers.after(Math.max(0, due), Prober.this::probeNext);
+      }
     }
   }
 }

@@ -30,8 +30,11 @@ import org.jspecify.annotations.Nullable;
 final class PushPullSync {
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-  /** Time-out for members that are probably still away. */
-  private static final long RECONNECT_TIMEOUT_NANOS = 2_000_000_000L;
+  /**
+   * How long an attempt to reconnect holds up the next one. Most such members are still away, but
+   * the attempt goes on, because one may be behind a slow link.
+   */
+  private static final long RECONNECT_TURN_NANOS = 2_000_000_000L;
 
   private final MemberTable members;
   private final PayloadDelegate payload;
@@ -44,7 +47,9 @@ final class PushPullSync {
   private final Counters counters;
   private @Nullable Timer periodic;
   private @Nullable Timer reconnect;
-  private boolean reconnecting;
+
+  /** Ends the turn of the running attempt to reconnect; null without one. */
+  private @Nullable Timer turn;
 
   /**
    * The seeds of the last search that found no seed missing and no member dead. Null after a change
@@ -137,10 +142,11 @@ final class PushPullSync {
       return;
     }
     reconnectLater();
-    if (!reconnecting) {
-      reconnecting = true;
+    if (turn == null) {
+      Timer own = timers.after(RECONNECT_TURN_NANOS, () -> turn = null);
+      turn = own;
       Address address = absent.get(random.nextInt(absent.size()));
-      exchange(address, true, RECONNECT_TIMEOUT_NANOS, done -> reconnecting = false);
+      exchange(address, true, TIMEOUT_NANOS, _ -> endTurn(own));
       // A seed that was a member lately is the likeliest to be back, among any number of others.
       List<GossipPeer> lost =
           members
@@ -148,8 +154,15 @@ final class PushPullSync {
               .sample(1, peer -> peer.state() == Liveness.DEAD && missing.contains(peer.address()));
 
       if (!lost.isEmpty() && !lost.getFirst().address().equals(address)) {
-        exchange(lost.getFirst().address(), true, RECONNECT_TIMEOUT_NANOS, _ -> {});
+        exchange(lost.getFirst().address(), true, TIMEOUT_NANOS, _ -> {});
       }
+    }
+  }
+
+  private void endTurn(Timer own) {
+    if (own.equals(turn)) {
+      own.cancel();
+      turn = null;
     }
   }
 

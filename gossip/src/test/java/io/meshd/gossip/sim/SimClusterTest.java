@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -211,6 +212,36 @@ class SimClusterTest {
               .anyMatch(line -> line.endsWith("DEAD") && !line.contains(" n0000")),
           i + ": " + cluster.watch(i).seen);
     }
+  }
+
+  @Test
+  void farMemberIsNotSuspectedOnceItsRoundTripIsKnownAndHidesNoDeath() {
+    SimCluster cluster = SimCluster.connected(5, 13);
+    cluster.machine(4).slow(Duration.ofSeconds(2));
+    cluster.run(Duration.ofSeconds(30));
+    assertTrue(IntStream.range(0, 5).noneMatch(i -> cluster.watch(i).saw("DEAD")));
+    long failed = cluster.sum(GossipCounter.PROBES_FAILED);
+    cluster.run(Duration.ofMinutes(5));
+    assertEquals(failed, cluster.sum(GossipCounter.PROBES_FAILED));
+    GossipPeer far = Objects.requireNonNull(cluster.node(0).members().peer(SimCluster.name(4)));
+    assertEquals(2e9, (double) far.roundTripNanos(), 1e7);
+
+    cluster.machine(1).kill();
+    assertTrue(cluster.converges(4, Duration.ofSeconds(10), i -> i == 1 || i == 4));
+    cluster.machine(4).kill();
+    assertTrue(cluster.converges(3, Duration.ofSeconds(40), i -> i == 1 || i == 4));
+  }
+
+  @Test
+  void farMemberReconnectsAfterACut() {
+    SimCluster cluster = SimCluster.connected(2, 14);
+    Runnable heal = cluster.network().cut((_, _) -> true);
+    cluster.run(Duration.ofMinutes(2));
+    assertTrue(cluster.converges(1, Duration.ofSeconds(1)));
+    cluster.machine(1).slow(Duration.ofSeconds(2));
+    cluster.machine(0).slow(Duration.ofSeconds(2));
+    heal.run();
+    assertTrue(cluster.converges(2, Duration.ofSeconds(30)));
   }
 
   @Test
