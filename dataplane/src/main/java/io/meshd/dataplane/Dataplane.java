@@ -1,6 +1,7 @@
 package io.meshd.dataplane;
 
 import io.meshd.dataplane.sys.AesGcm;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -100,7 +101,21 @@ public interface Dataplane extends AutoCloseable {
    */
   Set<IpAddress> watchPaths(int probes);
 
-  /** Returns the same without more probes, so that a failure shows up to 30 s later. */
+  /** The measured round trip to a VTEP, for time limits. Waits for nothing. */
+  RoundTrip roundTrip(IpAddress vtep);
+
+  /**
+   * Measures the round trip time and loss of a path now, which takes one to several seconds.
+   *
+   * @param batch probes in each tenth of a second, at most 100
+   * @return null for a VTEP that is not in the tables
+   */
+  @Nullable PathMeasurement measurePath(IpAddress vtep, int batch);
+
+  /**
+   * Returns the same as {@link #watchPaths} without more probes, so that a failure shows up to 30 s
+   * later.
+   */
   Set<IpAddress> silentPaths(int probes);
 
   /**

@@ -2,6 +2,7 @@ package io.meshd.dataplane;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -218,12 +219,23 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * How new flows are spread over a service's backends.
    *
    * @param preferLocal whether backends on other nodes are used only if none on this node is ready
+   * @param sameSite IDs of the backends that are preferred to all others except local ones
    * @param slowStartNanos time in which a new backend's share grows to the full one; 0: at once
    * @param ejectOutliers whether new flows avoid a backend that refuses connections for a while
    */
   public record Balancing(
-      Choice choice, boolean preferLocal, long slowStartNanos, boolean ejectOutliers) {
+      Choice choice,
+      boolean preferLocal,
+      Set<String> sameSite,
+      long slowStartNanos,
+      boolean ejectOutliers) {
     public static final Balancing DEFAULT = new Balancing(Choice.FEWEST_FLOWS, false, 0, true);
+
+    /** Without a preferred site. */
+    public Balancing(
+        Choice choice, boolean preferLocal, long slowStartNanos, boolean ejectOutliers) {
+      this(choice, preferLocal, Set.of(), slowStartNanos, ejectOutliers);
+    }
   }
 
   /** Which backend a new flow gets. */

@@ -7,8 +7,8 @@ import java.time.Duration;
  * batch each {@code confirmEvery}, and a search, usually of two to ten datagrams, each {@code
  * raiseEvery}.
  *
- * @param answerWithin time to wait for an answer; longer than any round trip of the underlay, and
- *     at least a second (RFC 8899 section 5.1.1, PROBE_TIMER)
+ * @param answerWithin time to wait for an answer; at least a second, and longer on a path that is
+ *     measured to be slower (RFC 8899 section 5.1.1, PROBE_TIMER)
  * @param confirmEvery interval between probes of a known MTU, varied by up to a quarter so that
  *     nodes do not probe in step. If a path's MTU falls without an ICMP message, it is noticed
  *     after this and a few {@code answerWithin}.

@@ -7,6 +7,12 @@ package io.meshd.dataplane.lb;
  * before, do not add up. Times are of a monotonic clock. Thread-safe.
  */
 public final class Ejection {
+  /**
+   * How much longer a connection waits for its backend if the service has client affinity. Another
+   * backend lacks the client's session, so one or two lost SYNs must not move it.
+   */
+  public static final long AFFINITY_MILLIS = 2000;
+
   private static final long FIRST_MILLIS = 1000;
   private static final int DOUBLINGS = 3;
 

@@ -2,10 +2,10 @@ package io.meshd.dataplane.lb;
 
 import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.ForwardingSpec;
-import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.RefusedFlows;
 import io.meshd.dataplane.VirtualFlow;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.dataplane.wire.FrameView;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -78,6 +79,7 @@ public final class LoadBalancer implements AutoCloseable {
   private final Map<String, WeakReference<SuccessorWait>> waits = new HashMap<>();
 
   private volatile @Nullable FlowCopies copies;
+  private volatile IntFunction<RoundTrip> roundTrips = _ -> RoundTrip.NONE;
   private volatile boolean reportsRemovals;
   private volatile int nowSeconds;
   private volatile long pausedFromMillis = Long.MAX_VALUE;
@@ -230,6 +232,11 @@ public final class LoadBalancer implements AutoCloseable {
     flows.use(endpoints);
   }
 
+  /** Sets the source of the round trip to a VTEP, by its key. It must not block or allocate. */
+  public void useRoundTrips(IntFunction<RoundTrip> source) {
+    roundTrips = source;
+  }
+
   public FlowTable flows() {
     return flows;
   }
@@ -282,16 +289,9 @@ public final class LoadBalancer implements AutoCloseable {
       }
     }
     String key = vni + "/" + spec.id();
-    MaglevTable everywhere = null;
-    MaglevTable here = null;
-    if (spec.balancing().choice() == Choice.CLIENT_ADDRESS) {
-      everywhere = maglev(candidates, false);
-      here = spec.balancing().preferLocal() ? maglev(candidates, true) : null;
-    }
     SuccessorWait wait = successorWait(key);
     wait.use(candidates.stream().anyMatch(Candidate::takesFlows), monotonicMillis());
-    return new ServiceTable(
-        spec.balancing(), candidates, everywhere, here, spec.wantsTasks() ? wait : null);
+    return new ServiceTable(spec.balancing(), candidates, spec.wantsTasks() ? wait : null);
   }
 
   private SuccessorWait successorWait(String key) {
@@ -307,18 +307,6 @@ public final class LoadBalancer implements AutoCloseable {
   /** Keeps a service that has not changed since the last spec. */
   public void keep(ServiceTable service) {
     backends.keep(service.candidates());
-  }
-
-  private static MaglevTable maglev(List<Candidate> candidates, boolean onlyLocal) {
-    List<MaglevTable.Member> members =
-        candidates.stream()
-            .map(
-                c -> {
-                  boolean takes = !c.draining() && (c.local() || !onlyLocal);
-                  return new MaglevTable.Member(c.load().id, takes ? c.weight() : 0);
-                })
-            .toList();
-    return MaglevTable.of(members);
   }
 
   /** Assigns a backend to a new flow and inserts the flow into the table. */
@@ -513,10 +501,16 @@ public final class LoadBalancer implements AutoCloseable {
     pausedFromMillis = now + delayNanos / NANOS_PER_MILLI + PAUSE_MILLIS;
   }
 
-  /** Whether the backend has had its time to accept. After a pause, its response may be unread. */
-  public boolean isUnanswered(BalancedFlow flow) {
+  /**
+   * Whether the backend has had its time to accept. After a pause, its response may be unread.
+   *
+   * @param vtep key of the backend's VTEP
+   */
+  public boolean isUnanswered(BalancedFlow flow, ServiceTable service, int vtep) {
     long now = monotonicMillis();
-    return (int) now - flow.sinceMillis() >= UNANSWERED_MILLIS
+    long limit = Math.max(UNANSWERED_MILLIS, roundTrips.apply(vtep).allowance() / NANOS_PER_MILLI);
+    return (int) now - flow.sinceMillis()
+            >= limit + (service.hasAffinity() ? Ejection.AFFINITY_MILLIS : 0)
         && now < pausedFromMillis
         && now >= recoveredAtMillis;
   }

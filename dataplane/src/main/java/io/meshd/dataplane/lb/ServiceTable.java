@@ -2,16 +2,19 @@ package io.meshd.dataplane.lb;
 
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The backends of one virtual IP, and the choice of one for a new flow. Never chosen are backends
- * that drain, that have no weight, or that the connection has tried already. Avoided, unless no
- * other is left, are backends on other nodes (if the service prefers local ones) and ejected ones.
- * A new backend's share grows by slow start. Immutable except for the backends' loads.
+ * that drain, that have no weight, or that the connection has tried already. Ejected ones are
+ * avoided unless no other is left. If the service asks for it, those on this node come first, and
+ * then those at its site. A new backend's share grows by slow start. Immutable except for the
+ * backends' loads.
  */
 public final class ServiceTable {
 
@@ -21,35 +24,54 @@ public final class ServiceTable {
   private final Balancing balancing;
   private final long slowStartMillis;
   private final Candidate[] candidates;
-  private final WeightedPicker all;
-  private final WeightedPicker local;
+  private final Group all;
+
+  /** The groups that are tried before all backends, the nearest first. */
+  private final Group[] preferred;
+
   private final int[] addresses;
 
   /** Sorted addresses of the backends that do not respond. */
   private final int[] silent;
 
-  private final @Nullable MaglevTable everywhere;
-  private final @Nullable MaglevTable here;
   private final @Nullable SuccessorWait successorWait;
+
+  /** Some of the backends. {@code byAddress}: null unless the service has client affinity. */
+  private record Group(WeightedPicker picker, @Nullable MaglevTable byAddress) {}
 
   /** Called by {@link LoadBalancer#service}. */
   ServiceTable(
-      Balancing balancing,
-      List<Candidate> candidates,
-      @Nullable MaglevTable everywhere,
-      @Nullable MaglevTable here,
-      @Nullable SuccessorWait successorWait) {
+      Balancing balancing, List<Candidate> candidates, @Nullable SuccessorWait successorWait) {
     this.balancing = balancing;
     slowStartMillis = balancing.slowStartNanos() / 1_000_000;
     this.candidates = candidates.toArray(Candidate[]::new);
-    all = new WeightedPicker(candidates, false);
-    local = new WeightedPicker(balancing.preferLocal() ? candidates : List.of(), true);
+    all = group(balancing, candidates, _ -> true);
+    List<Group> near = new ArrayList<>();
+    if (balancing.preferLocal()) {
+      near.add(group(balancing, candidates, Candidate::local));
+    }
+    if (!balancing.sameSite().isEmpty()) {
+      near.add(group(balancing, candidates, one -> balancing.sameSite().contains(one.load().id)));
+    }
+    preferred = near.toArray(Group[]::new);
     addresses = candidates.stream().mapToInt(Candidate::ip).sorted().toArray();
     silent =
         candidates.stream().filter(Candidate::silent).mapToInt(Candidate::ip).sorted().toArray();
-    this.everywhere = everywhere;
-    this.here = here;
     this.successorWait = successorWait;
+  }
+
+  private static Group group(
+      Balancing balancing, List<Candidate> candidates, Predicate<Candidate> included) {
+    WeightedPicker picker = new WeightedPicker(candidates, included);
+    if (balancing.choice() != Choice.CLIENT_ADDRESS) {
+      return new Group(picker, null);
+    }
+    List<MaglevTable.Member> members = new ArrayList<>();
+    for (Candidate one : candidates) {
+      boolean takes = !one.draining() && included.test(one);
+      members.add(new MaglevTable.Member(one.load().id, takes ? one.weight() : 0));
+    }
+    return new Group(picker, MaglevTable.of(members));
   }
 
   /**
@@ -106,6 +128,10 @@ public final class ServiceTable {
     return successorWait;
   }
 
+  boolean hasAffinity() {
+    return balancing.choice() == Choice.CLIENT_ADDRESS;
+  }
+
   /** Whether failed connections eject a backend. */
   public boolean ejectsOutliers() {
     return balancing.ejectOutliers();
@@ -122,17 +148,30 @@ public final class ServiceTable {
    */
   public @Nullable Candidate choose(
       int client, int port, long tried, long nowMillis, long nowMonotonic, RandomGenerator random) {
-    if (balancing.choice() == Choice.CLIENT_ADDRESS) {
-      return byAddress(client, port, tried, nowMonotonic);
+    for (Group group : preferred) {
+      Candidate near = from(group, true, client, port, tried, nowMillis, nowMonotonic, random);
+      if (near != null) {
+        return near;
+      }
     }
-    Candidate near = ofTwo(local, true, port, tried, nowMillis, nowMonotonic, random);
-    if (near != null) {
-      return near;
-    }
-    Candidate healthy = ofTwo(all, true, port, tried, nowMillis, nowMonotonic, random);
+    Candidate healthy = from(all, true, client, port, tried, nowMillis, nowMonotonic, random);
     return healthy != null
         ? healthy
-        : ofTwo(all, false, port, tried, nowMillis, nowMonotonic, random);
+        : from(all, false, client, port, tried, nowMillis, nowMonotonic, random);
+  }
+
+  private @Nullable Candidate from(
+      Group group,
+      boolean onlyHealthy,
+      int client,
+      int port,
+      long tried,
+      long nowMillis,
+      long nowMonotonic,
+      RandomGenerator random) {
+    return group.byAddress == null
+        ? ofTwo(group.picker, onlyHealthy, port, tried, nowMillis, nowMonotonic, random)
+        : byAddress(group.byAddress, group.picker, client, port, tried, onlyHealthy, nowMonotonic);
   }
 
   /** The backend with fewer flows for its weight, of two drawn at random, which may be the same. */
@@ -210,27 +249,14 @@ public final class ServiceTable {
    * Chooses by the client's address. If the backend is ejected or was tried, the hash is hashed
    * again. Until then all nodes choose the same backend.
    */
-  private @Nullable Candidate byAddress(int client, int port, long tried, long nowMonotonic) {
-    Candidate local = byAddress(here, client, port, tried, true, nowMonotonic);
-    if (local != null) {
-      return local;
-    }
-    Candidate healthy = byAddress(everywhere, client, port, tried, true, nowMonotonic);
-    return healthy != null
-        ? healthy
-        : byAddress(everywhere, client, port, tried, false, nowMonotonic);
-  }
-
   private @Nullable Candidate byAddress(
-      @Nullable MaglevTable table,
+      MaglevTable table,
+      WeightedPicker members,
       int client,
       int port,
       long tried,
       boolean onlyHealthy,
       long nowMonotonic) {
-    if (table == null) {
-      return null;
-    }
     long hash = MaglevTable.hash(client);
     for (int i = 0; i < MaglevTable.MOST_LOOKUPS; i++) {
       int index = table.lookup(hash);
@@ -242,9 +268,8 @@ public final class ServiceTable {
       }
       hash = MaglevTable.rehash(hash);
     }
-    for (Candidate candidate : candidates) {
-      if ((table == everywhere || candidate.local())
-          && mayServe(candidate, onlyHealthy, port, tried, nowMonotonic)) {
+    for (Candidate candidate : members.candidates()) {
+      if (mayServe(candidate, onlyHealthy, port, tried, nowMonotonic)) {
         return candidate;
       }
     }

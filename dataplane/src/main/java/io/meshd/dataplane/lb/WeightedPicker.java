@@ -2,6 +2,7 @@ package io.meshd.dataplane.lb;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -15,13 +16,10 @@ final class WeightedPicker {
   /** Exclusive end of each candidate's interval. */
   private final long[] ends;
 
-  /**
-   * @param onlyLocal whether to leave out candidates on other nodes
-   */
-  WeightedPicker(List<Candidate> from, boolean onlyLocal) {
+  WeightedPicker(List<Candidate> from, Predicate<Candidate> included) {
     candidates =
         from.stream()
-            .filter(candidate -> candidate.takesFlows() && (candidate.local() || !onlyLocal))
+            .filter(candidate -> candidate.takesFlows() && included.test(candidate))
             .toArray(Candidate[]::new);
     ends = new long[candidates.length];
     long end = 0;

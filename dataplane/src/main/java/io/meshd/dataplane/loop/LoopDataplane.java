@@ -9,6 +9,7 @@ import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.FrameFilter;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
@@ -29,6 +30,7 @@ import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
@@ -121,6 +123,7 @@ public final class LoopDataplane implements Dataplane {
     QueueSteering steering = steering(config.loops());
     OpenParts usedByLoops = opened.add(new OpenParts()); // closed after their threads have stopped
     prober = underlay.prober(config.paths(), this::usePaths, flowCache::probe, proberCounters);
+    balancer.useRoundTrips(prober::roundTrip);
     DataLoop.Shared shared =
         new DataLoop.Shared(balancer, replayWindows, prober, paths, config.hold(), steering);
     loops = openLoops(config.loops(), shared, usedByLoops);
@@ -409,6 +412,18 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public Set<IpAddress> silentPaths(int probes) {
     return prober.silent(probes);
+  }
+
+  @Override
+  public RoundTrip roundTrip(IpAddress vtep) {
+    return prober.roundTrip(vtep.vtepKey());
+  }
+
+  @Override
+  public @Nullable PathMeasurement measurePath(IpAddress vtep, int batch) {
+    PathMeasurement measurement = prober.measure(vtep, batch);
+    loops.getFirst().executor().execute(timer::tickPaths);
+    return measurement;
   }
 
   @Override

@@ -58,6 +58,12 @@ final class LoopTimer implements Runnable {
     awaitNext();
   }
 
+  /** Sends the probes that are due now instead of at the next tick. */
+  void tickPaths() {
+    prober.tick(System.nanoTime());
+    awaitNext();
+  }
+
   /** Probes all paths now instead of later. */
   void probeNow() {
     prober.hurry(System.nanoTime());

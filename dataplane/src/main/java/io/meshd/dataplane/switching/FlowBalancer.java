@@ -179,7 +179,11 @@ final class FlowBalancer {
         balancer.remove(flow);
         return open(network, sender, virtual, service, frame, partial);
       }
-      if (flow.state() == FlowState.SYN_SENT && balancer.isUnanswered(flow)) {
+      SwitchEntry tried = network.byIp(flow.backend());
+      // A backend that has left is replaced below.
+      if (flow.state() == FlowState.SYN_SENT
+          && tried != null
+          && balancer.isUnanswered(flow, service, tried.vtep())) {
         balancer.failed(flow, service);
         if (balancer.reassign(flow, service, random)) {
           balancer.keepSyn(flow, frame, partial);

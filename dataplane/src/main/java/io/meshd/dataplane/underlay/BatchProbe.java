@@ -29,6 +29,8 @@ final class BatchProbe {
   /** The largest IP packet; with jumbo frames the sum would not fit into the answer. */
   private static final int LARGEST = 1500;
 
+  private static final int CONTROL_REPEATS = 3;
+
   private static final int MESSAGES = 1 + DATAGRAMS;
 
   private final int fd;
@@ -86,6 +88,26 @@ final class BatchProbe {
       Libc.sendmmsg(fd, messages.address(1), singles, 0);
     }
     return result != -Errno.EIO;
+  }
+
+  /**
+   * Sends single datagrams only, about as many as the fast path's probe has segments.
+   *
+   * @return their bytes of data
+   */
+  int sendControl(int vtep, int nonce, int bytesEach) {
+    int at = 0;
+    int bytes = 0;
+    for (int i = 0; i < DATAGRAMS; i++) {
+      int length = OffloadProbe.writeDatagram(memory, at, nonce, at, bytesEach + i);
+      message(i, vtep, at, length, 0);
+      at += length;
+      bytes += bytesEach + i;
+    }
+    for (int i = 0; i < CONTROL_REPEATS; i++) {
+      Libc.sendmmsg(fd, messages.address(0), DATAGRAMS, 0);
+    }
+    return CONTROL_REPEATS * bytes;
   }
 
   private void message(int index, int vtep, int at, int length, int segmentSize) {

@@ -4,6 +4,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.vxlan.BatchCheck;
 import io.meshd.dataplane.vxlan.OffloadCheck;
+import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.OffloadProbe;
 import io.meshd.dataplane.wire.PathProbe;
@@ -85,7 +86,7 @@ final class OffloadProber {
 
   void checkBatches(int mtu, long now) {
     switch (batches.next(now)) {
-      case NOTHING -> {}
+      case NOTHING, CONTROL -> {}
       case PROBE -> {
         shared.readErrors.accept(now);
         batchNonce = shared.random.nextInt();
@@ -99,12 +100,18 @@ final class OffloadProber {
     }
   }
 
-  void checkOffloads(long now) {
+  void checkOffloads(int mtu, long now) {
     switch (peerChecks && !batches.isRunning() ? offloads.next(now) : OffloadCheck.Step.NOTHING) {
       case NOTHING -> {}
       case PROBE -> {
         int nonce = shared.random.nextInt();
         offloads.probed(nonce, shared.fastPath.probe(vtep, nonce), now);
+      }
+      case CONTROL -> {
+        shared.readErrors.accept(now);
+        int nonce = shared.random.nextInt();
+        int size = BatchProbe.bytesEach(mtu == 0 ? PathSearch.BASE : mtu, shared.ipv6);
+        offloads.probed(nonce, shared.batchProbe.sendControl(vtep, nonce, size), now);
       }
       case QUESTION -> send(PathProbe.OFFLOAD_QUESTION, 0, offloads.nonce(), now);
     }
@@ -136,7 +143,7 @@ final class OffloadProber {
     if (offloads.result() != before) {
       resultChanged.run();
     }
-    checkOffloads(now);
+    checkOffloads(mtu, now);
   }
 
   OffloadCheck.Result result(long now) {

@@ -1,6 +1,7 @@
 package io.meshd.dataplane.underlay;
 
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.Underlay;
@@ -12,10 +13,12 @@ import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
 import io.meshd.dataplane.sys.socket.UdpSocket;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.vxlan.PathTable;
+import io.meshd.dataplane.vxlan.ProbeSeries;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.OffloadProbe;
@@ -58,7 +61,7 @@ public final class PathProber {
   /** Interval in which the error queue is read while a probe waits for its answer. */
   private static final long WAITING_TICK = 100_000_000L;
 
-  /** Most answers to each VTEP in one {@link #WAITING_TICK}; it probes a few times a minute. */
+  /** Most answers to each VTEP in one {@link #WAITING_TICK}; ten times a {@link ProbeSeries}. */
   private static final int MAX_ANSWERS = 200;
 
   /** Average pause between the quality probes to all VTEPs; one VTEP gets at most one a second. */
@@ -125,6 +128,7 @@ public final class PathProber {
     final PathSearch search;
     final PathQualityMeter meter;
     final OffloadProber checks;
+    @Nullable ProbeSeries series;
     boolean acceptsPadding;
 
     /** Of the last MTU probe. The upper half never changes, and so identifies late answers. */
@@ -210,7 +214,7 @@ public final class PathProber {
                       : new Path(
                           vtep,
                           new PathSearch(timing, random, now),
-                          new PathQualityMeter(now),
+                          new PathQualityMeter(now, random.nextLong()),
                           new OffloadProber(vtep, timing, shared),
                           random.nextLong());
                 })
@@ -222,7 +226,8 @@ public final class PathProber {
       tick(now);
     } else {
       for (Path path : renewed) {
-        path.checks.checkOffloads(now); // the fast path may now have an entry for this peer
+        path.checks.checkOffloads(
+            path.mtu, now); // the fast path may now have an entry for this peer
       }
     }
   }
@@ -256,12 +261,19 @@ public final class PathProber {
     }
     startBatchCheck(all, now);
     for (Path path : all) {
+      long allowance = path.meter.roundTrip().allowance();
+      path.search.allow(allowance);
+      path.checks.batches.allow(allowance);
       advance(path, now);
       if (path.meter.isDue(now)) {
-        sendQualityProbe(path, all.length);
+        probeQuality(path, all.length);
+      }
+      ProbeSeries series = path.series;
+      if (series != null && !series.advance(now, nonce -> sendQualityProbe(path, nonce))) {
+        path.series = null;
       }
       path.checks.checkBatches(path.mtu, now);
-      path.checks.checkOffloads(now);
+      path.checks.checkOffloads(path.mtu, now);
     }
   }
 
@@ -304,7 +316,7 @@ public final class PathProber {
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      boolean waits = path.search.waits() || path.checks.waits();
+      boolean waits = path.search.waits() || path.checks.waits() || path.series != null;
       long due = waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
@@ -315,14 +327,39 @@ public final class PathProber {
     return one - other < 0 ? one : other;
   }
 
-  private void sendQualityProbe(Path path, int vteps) {
-    readErrors(System.nanoTime());
-    long nonce = random.nextLong();
+  private void probeQuality(Path path, int vteps) {
     long pause = Math.max(MIN_QUALITY_PAUSE, vteps * QUALITY_PAUSE);
     long calm = Math.clamp(vteps * CALM_PAUSE, MIN_CALM_PAUSE, MAX_CALM_PAUSE);
     long now = System.nanoTime();
-    path.meter.sent(nonce, now, pause, now - watchedUntil < 0 ? pause : Math.max(pause, calm));
+    long longPause = now - watchedUntil < 0 ? pause : Math.max(pause, calm);
+    path.meter.probe(now, pause, longPause, nonce -> sendQualityProbe(path, nonce));
+  }
+
+  private void sendQualityProbe(Path path, long nonce) {
+    readErrors(System.nanoTime());
     send(path.vtep, PathProbe.QUESTION, qualityProbeSize, nonce, PathProbe.LENGTH);
+  }
+
+  /**
+   * Starts a {@link ProbeSeries} at the next {@link #tick}, or joins the one that runs.
+   *
+   * @return null for a VTEP that is not probed
+   */
+  public synchronized @Nullable PathMeasurement measure(IpAddress vtep, int batch) {
+    Path path = find(paths, vtep.vtepKey());
+    if (path == null) {
+      return null;
+    }
+    if (path.series == null) {
+      path.series = new ProbeSeries(batch, random.nextLong());
+    }
+    return path.series.measurement();
+  }
+
+  /** The round trip to the VTEP with this key. Takes no lock, and allocates nothing. */
+  public RoundTrip roundTrip(int vtep) {
+    Path path = find(paths, vtep);
+    return path == null ? RoundTrip.NONE : path.meter.roundTrip();
   }
 
   /**
@@ -468,7 +505,11 @@ public final class PathProber {
       return true;
     }
     if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
-      path.meter.answered(nonce, now); // ignored if late: that probe counts as lost
+      path.meter.answered(nonce, now);
+      long sample = path.series == null ? 0 : path.series.answered(nonce, now);
+      if (sample > 0) {
+        path.meter.observed(sample, now);
+      }
       path.checks.peerChecks = length > PathProbe.LENGTH;
       return true;
     }

@@ -28,6 +28,7 @@ public final class BatchCheck {
   static final long UNTIL_QUESTION = 50_000_000L;
 
   private final long answerWithin;
+  private long allowance;
   private boolean broken;
   private boolean requested;
   private boolean running;
@@ -41,6 +42,11 @@ public final class BatchCheck {
 
   public BatchCheck(PathTiming timing) {
     answerWithin = timing.answerWithin().toNanos();
+  }
+
+  /** Sets how long an answer may take on a slow path, in nanoseconds. */
+  public void allow(long roundTrip) {
+    allowance = roundTrip;
   }
 
   /** Asks for a check, unless one is running. The caller chooses when to {@link #start} it. */
@@ -78,9 +84,9 @@ public final class BatchCheck {
       }
       case QUESTION -> {
         step = Step.NOTHING;
-        due = now + answerWithin;
+        due = now + Math.max(answerWithin, allowance);
       }
-      case NOTHING -> running = false;
+      case NOTHING, CONTROL -> running = false;
     }
     return taken;
   }

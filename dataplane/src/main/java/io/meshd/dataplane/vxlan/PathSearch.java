@@ -56,6 +56,7 @@ public final class PathSearch {
   private final long raiseEvery;
   private final RandomGenerator random;
 
+  private long allowance;
   private State state = State.SEARCH;
   private int known;
 
@@ -85,6 +86,11 @@ public final class PathSearch {
     raiseEvery = timing.raiseEvery().toNanos();
     this.random = random;
     next = now;
+  }
+
+  /** Sets how long an answer may take on a slow path, in nanoseconds. */
+  public void allow(long roundTrip) {
+    allowance = roundTrip;
   }
 
   /** The path's MTU; 0 if it is unknown. */
@@ -138,7 +144,7 @@ public final class PathSearch {
       publishStep(now);
     }
     sent++;
-    next = now + answerWithin;
+    next = now + Math.max(answerWithin, allowance);
     return size;
   }
 

@@ -14,14 +14,19 @@ import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.dataplane.wire.TcpHeader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -105,6 +110,47 @@ class ServiceTableTest {
     Balancing sticky = new Balancing(Choice.CLIENT_ADDRESS, true, 0, true);
     assertEquals(List.of(2), List.of(choose(service(sticky, one(2)), 7)));
     assertEquals(List.of(1), List.of(choose(service(sticky, one(1), one(2)), 7)));
+  }
+
+  @Test
+  void otherSitesServeOnlyWhileNoBackendOfThisSiteWorks() {
+    for (Choice choice : Choice.values()) {
+      Balancing site = new Balancing(choice, true, Set.of("t1", "t2"), 0, true);
+      ServiceTable service = service(site, one(1), one(2), one(3), one(4));
+      assertEquals(Set.of(1), chosenByClients(service));
+      fail(service, 1);
+      assertEquals(Set.of(2), chosenByClients(service));
+      fail(service, 2);
+      assertEquals(Set.of(3, 4), chosenByClients(service));
+      millis += 60_000;
+      Balancing withoutLocal = new Balancing(choice, false, site.sameSite(), 0, true);
+      assertEquals(Set.of(1, 2), chosenByClients(service(withoutLocal, one(1), one(2), one(3))));
+    }
+  }
+
+  private Set<Integer> chosenByClients(ServiceTable service) {
+    return IntStream.range(0, 200)
+        .mapToObj(client -> service.choose(client, Ejections.port(TCP, 1), 0, 0, millis, random))
+        .map(chosen -> requireNonNull(chosen).ip())
+        .collect(Collectors.toSet());
+  }
+
+  @Test
+  void unansweredSynWaitsForAffinityAndForTheRoundTrip() {
+    ServiceTable plain = service(Balancing.DEFAULT, one(1), one(2));
+    ServiceTable sticky = service(new Balancing(Choice.CLIENT_ADDRESS, false, 0, true), one(1));
+    balancer.useRoundTrips(vtep -> new RoundTrip(Duration.ofMillis(vtep), false));
+    BalancedFlow flow = new BalancedFlow();
+    flow.begin(1, TCP, 50, 100, 1, FlowState.SYN_SENT);
+    var _ = opened(flow, plain);
+    millis += 1000;
+    assertTrue(balancer.isUnanswered(flow, plain, 300));
+    assertFalse(balancer.isUnanswered(flow, plain, 2000));
+    assertFalse(balancer.isUnanswered(flow, sticky, 0));
+    millis += 2000;
+    assertTrue(balancer.isUnanswered(flow, plain, 2000));
+    assertTrue(balancer.isUnanswered(flow, sticky, 300));
+    assertFalse(balancer.isUnanswered(flow, sticky, 2000));
   }
 
   @Test

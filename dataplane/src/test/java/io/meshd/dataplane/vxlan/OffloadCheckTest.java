@@ -5,7 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.vxlan.OffloadCheck.Step;
+import java.util.SplittableRandom;
+import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OffloadCheckTest {
   private static final int BYTES = 1000;
@@ -23,23 +28,47 @@ class OffloadCheckTest {
     assertEquals(Step.QUESTION, check.next(now));
   }
 
-  private void rounds(int... intact) {
-    for (int bytes : intact) {
-      probeAndAsk();
-      check.answered(nonce, bytes, now);
+  /** Runs the steps that are due now, with so many intact bytes of each probe and each control. */
+  private void check(IntSupplier ofProbe, IntSupplier ofControl) {
+    now += OffloadCheck.INTERVAL;
+    for (Step step = check.next(now); step != Step.NOTHING; step = check.next(now)) {
+      check.probed(++nonce, BYTES, now);
+      now += OffloadCheck.UNTIL_QUESTION;
+      assertEquals(Step.QUESTION, check.next(now));
+      check.answered(nonce, (step == Step.PROBE ? ofProbe : ofControl).getAsInt(), now);
     }
   }
 
   @Test
   void verdictChangesAfterThreeRoundsInARow() {
-    rounds(0, BYTES - 1, BYTES, 0, 0);
+    check(IntStream.of(0, 0, BYTES).iterator()::nextInt, () -> BYTES);
     assertFalse(check.corrupts());
-    rounds(BYTES - 1);
+    check(IntStream.of(0, 0, 0).iterator()::nextInt, () -> BYTES);
     assertTrue(check.corrupts());
-    rounds(BYTES, BYTES, 0, BYTES, BYTES);
+    check(IntStream.of(BYTES, BYTES, 0).iterator()::nextInt, () -> BYTES);
     assertTrue(check.corrupts());
-    rounds(BYTES);
+    check(IntStream.of(BYTES, BYTES, BYTES).iterator()::nextInt, () -> BYTES);
     assertFalse(check.corrupts());
+  }
+
+  @Test
+  void offloadThatAlwaysLosesOneSegmentIsCorrupt() {
+    check(() -> BYTES - 1, () -> BYTES);
+    assertTrue(check.corrupts());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5, 10, 30})
+  void randomLossIsNotBlamedOnOffloadsAndHidesNoFault(int percent) {
+    SplittableRandom random = new SplittableRandom(percent);
+    IntSupplier lossy =
+        () -> BYTES / 20 * (int) random.ints(20, 0, 100).filter(n -> n >= percent).count();
+    for (int minute = 0; minute < 1440; minute++) {
+      check(lossy, lossy);
+      assertFalse(check.corrupts());
+    }
+    check(() -> 0, lossy);
+    assertTrue(check.corrupts());
   }
 
   @Test

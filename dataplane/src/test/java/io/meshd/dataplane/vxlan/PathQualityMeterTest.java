@@ -6,28 +6,54 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.PathQuality;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.Duration;
-import java.util.function.LongPredicate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Test;
 
-/** Probes over a simulated path with a fixed round trip time, in virtual time. */
+/** Probes over a simulated path, in virtual time. */
 class PathQualityMeterTest {
-  private static final long SECOND = 1_000_000_000L;
-  private static final long ROUND_TRIP = 2_000_000L;
+  private static final long MILLI = 1_000_000L;
+  private static final long SECOND = 1000 * MILLI;
+  private static final long LOST = -1;
 
-  private final PathQualityMeter meter = new PathQualityMeter(0);
+  private final PathQualityMeter meter = new PathQualityMeter(0, Long.MAX_VALUE - 20);
+  private final PriorityQueue<Answer> answers =
+      new PriorityQueue<>(Comparator.comparingLong(Answer::at));
+  private long longPause = SECOND;
   private long now;
-  private long sent;
+  private int sent;
+  private int mostSilentRounds;
 
-  private PathQuality run(int probes, LongPredicate lost) {
-    for (int i = 0; i < probes; i++) {
-      assertTrue(meter.isDue(now));
-      meter.sent(++sent, now, SECOND, SECOND);
-      assertFalse(meter.isDue(now));
-      if (!lost.test(sent)) {
-        meter.answered(sent, now + ROUND_TRIP);
+  private record Answer(long at, long nonce) {}
+
+  /** {@code roundTrip}: of each probe by its number, or {@link #LOST}. */
+  private PathQuality run(int seconds, IntToLongFunction roundTrip) {
+    for (long end = now + seconds * SECOND; now < end; now += 100 * MILLI) {
+      while (!answers.isEmpty() && answers.element().at <= now) {
+        Answer answer = answers.remove();
+        meter.answered(answer.nonce, answer.at);
       }
-      now += SECOND;
+      if (meter.isDue(now)) {
+        meter.probe(
+            now,
+            SECOND,
+            longPause,
+            nonce -> {
+              long delay = roundTrip.applyAsLong(sent++);
+              if (delay != LOST) {
+                answers.add(new Answer(now + delay, nonce));
+              }
+            });
+      }
+      while (meter.isSilent(mostSilentRounds + 1)) {
+        mostSilentRounds++;
+      }
     }
     return meter.quality();
   }
@@ -37,90 +63,94 @@ class PathQualityMeterTest {
   }
 
   @Test
-  void isSilentAfterTwoLostProbesInARowUntilTheNextAnswer() {
-    var _ = run(3, n -> n > 1);
-    assertFalse(meter.isSilent(2));
-    var _ = run(1, n -> true);
-    assertTrue(meter.isSilent(2));
-    var _ = run(1, n -> false);
-    assertFalse(meter.isSilent(2));
-  }
-
-  @Test
   void measuresRoundTripWithoutLoss() {
     assertEquals(PathQuality.UNKNOWN, meter.quality());
-    assertEquals(new PathQuality(Duration.ofMillis(2), 0.0), run(3, n -> false));
+    assertEquals(new PathQuality(Duration.ofMillis(2), 0.0), run(3, _ -> 2 * MILLI));
+    assertEquals(new RoundTrip(Duration.ofMillis(2), false), meter.roundTrip());
   }
 
   @Test
-  void slowFirstProbeDoesNotDistortTheRoundTrip() {
-    meter.sent(++sent, now, SECOND, SECOND);
-    meter.answered(sent, now + SECOND / 2);
-    now += SECOND;
-    assertEquals(new PathQuality(Duration.ofMillis(2), 0.0), run(1, n -> false));
+  void fastPathIsSilentForOneRoundMoreEachSecondUntilTheNextAnswer() {
+    var _ = run(3, _ -> MILLI);
+    for (int rounds = 0; rounds < 8; rounds++) {
+      var _ = run(1, _ -> LOST);
+      assertTrue(meter.isSilent(rounds));
+      assertFalse(meter.isSilent(rounds + 1));
+    }
+    assertFalse(meter.roundTrip().lossy(), "the limits for a dead node stay short");
+    assertEquals(0.0, lossOf(run(1, _ -> MILLI)), "the outage is forgotten");
+    assertFalse(meter.isSilent(1));
   }
 
   @Test
-  void lossCoversTheLastMinute() {
-    assertEquals(0.25, lossOf(run(200, n -> n % 4 == 0)), 0.02);
-    assertEquals(0.0, lossOf(run(65, n -> false)));
+  void pathThatBecomesSlowIsNeitherSilentNorLossy() {
+    longPause = 5 * SECOND;
+    var _ = run(30, _ -> MILLI);
+    assertEquals(new PathQuality(Duration.ofSeconds(2), 0.0), run(10, _ -> 2 * SECOND));
+    assertEquals(1, mostSilentRounds);
+    var _ = run(15, _ -> LOST);
+    assertTrue(meter.isSilent(5));
   }
 
   @Test
-  void probesBeforeTheFirstAnswerAreNotLost() {
-    early(3);
-    assertEquals(PathQuality.UNKNOWN, meter.quality());
-    now += 8 * SECOND;
-    assertEquals(0.0, lossOf(run(1, n -> false)));
+  void randomLossIsMeasuredAndIsNoSilenceInADay() {
+    SplittableRandom random = new SplittableRandom(1);
+    double sum = 0;
+    for (int minute = 0; minute < 1440; minute++) {
+      sum += lossOf(run(60, _ -> random.nextInt(10) == 0 ? LOST : MILLI));
+    }
+    assertEquals(0.1, sum / 1440, 0.01);
+    assertTrue(mostSilentRounds < 4, mostSilentRounds + " rounds");
   }
 
   @Test
-  void silentVtepHasFullLoss() {
-    early(5);
-    assertEquals(new PathQuality(null, 1.0), meter.quality());
+  void shortPauseOfPeerDoesNotMoveTheRoundTrip() {
+    assertEquals(Duration.ofMillis(2), run(2, n -> n == 0 ? SECOND / 2 : 2 * MILLI).roundTrip());
+    assertEquals(Duration.ofMillis(2), run(5, n -> n == 5 ? SECOND / 2 : 2 * MILLI).roundTrip());
+  }
+
+  @Test
+  void lossCoversTheLastProbes() {
+    assertEquals(0.25, lossOf(run(200, n -> n % 4 == 0 ? LOST : MILLI)), 0.02);
+    assertTrue(meter.roundTrip().lossy());
+    assertEquals(0.0, lossOf(run(65, _ -> MILLI)));
+    assertFalse(meter.roundTrip().lossy());
+  }
+
+  @Test
+  void probesBeforeTheFirstAnswerAreNotLostAndBecomeRarer() {
+    longPause = 5 * SECOND;
+    assertEquals(PathQuality.UNKNOWN, run(7, _ -> LOST));
+    assertEquals(3, sent);
+    assertEquals(0.0, lossOf(run(1, _ -> MILLI)));
   }
 
   @Test
   void watchedPathThatNeverAnsweredIsSilentAfterFiveSeconds() {
-    assertEquals(PathQuality.UNKNOWN, run(6, n -> true));
+    assertEquals(PathQuality.UNKNOWN, run(6, _ -> LOST));
     assertTrue(meter.isSilent(5));
-    assertEquals(new PathQuality(null, 1.0), run(10, n -> true));
-    assertEquals(0.0, lossOf(run(1, n -> false)));
+    assertEquals(new PathQuality(null, 1.0), run(10, _ -> LOST));
+    assertEquals(0.0, lossOf(run(1, _ -> MILLI)));
   }
 
   @Test
   void pathWithoutLossIsProbedRarely() {
-    meter.sent(1, 0, SECOND, 5 * SECOND);
-    meter.answered(1, ROUND_TRIP);
-    assertEquals(5 * SECOND, meter.next());
-    meter.sent(2, 5 * SECOND, SECOND, 5 * SECOND);
-    assertEquals(6 * SECOND, meter.next(), "a probe without an answer is followed by another soon");
-    meter.sent(3, 6 * SECOND, SECOND, 5 * SECOND);
-    meter.answered(3, 6 * SECOND + ROUND_TRIP);
-    assertEquals(7 * SECOND, meter.next(), "one of the last probes was lost");
-  }
-
-  /** Sends probes without an answer; the pauses between them grow. */
-  private void early(int probes) {
-    for (int i = 0; i < probes; i++) {
-      while (!meter.isDue(now)) {
-        now += SECOND / 10;
-      }
-      meter.sent(++sent, now, SECOND, 5 * SECOND);
-    }
-    assertFalse(meter.isDue(now + 2 * SECOND));
+    longPause = 5 * SECOND;
+    var _ = run(60, _ -> MILLI);
+    assertEquals(12, sent);
+    var _ = run(30, n -> n == 12 ? LOST : MILLI);
+    assertEquals(12 + 30 + 2, sent, "one a second, and two more after the lost one");
   }
 
   @Test
-  void answerCountsOnceAndOnlyInTime() {
-    run(1, n -> false);
-    meter.sent(2, now, SECOND, SECOND);
-    meter.answered(1, now + 1);
-    meter.answered(2, now + 1);
-    meter.answered(2, now + 1);
-    meter.sent(3, now + SECOND, SECOND, SECOND);
-    meter.sent(4, now + 2 * SECOND, SECOND, SECOND);
-    meter.answered(3, now + 2 * SECOND);
-    assertEquals(1.0 / 3, lossOf(meter.quality()));
+  void answerCountsOnceAndOnlyWithItsNonce() {
+    List<Long> nonces = new ArrayList<>();
+    meter.probe(0, SECOND, SECOND, nonces::add);
+    meter.answered(nonces.getFirst() + 1, MILLI);
+    meter.answered(nonces.getFirst() - 1, MILLI);
+    assertEquals(PathQuality.UNKNOWN, meter.quality());
+    meter.answered(nonces.getFirst(), 5 * MILLI);
+    meter.answered(nonces.getFirst(), 2 * MILLI);
+    assertEquals(Duration.ofMillis(5), meter.quality().roundTrip());
   }
 }
