@@ -31,6 +31,14 @@ final class BalancingFlags {
   @Nullable Boolean preferLocal;
 
   @Option(
+      names = "--endpoint-prefer-same",
+      paramLabel = "label",
+      description =
+          "Prefer tasks on nodes that have the same value of this node label as the client's node"
+              + " (\"\" to remove)")
+  @Nullable String preferSame;
+
+  @Option(
       names = "--endpoint-weight",
       paramLabel = "node=weight",
       description = "Load-balancing weight of each task on the given node, 0 to 1000 (default 100)")
@@ -59,6 +67,7 @@ final class BalancingFlags {
     set(withDnsrr, v -> spec.endpoint().put("IngressDNSRR", v));
     if (affinity == null
         && preferLocal == null
+        && preferSame == null
         && weights.isEmpty()
         && slowStart == null
         && eject == null) {
@@ -69,6 +78,11 @@ final class BalancingFlags {
         affinity,
         v -> balancing.put("Affinity", oneOf("endpoint-affinity", v, "none", "client-ip")));
     set(preferLocal, v -> balancing.put("PreferLocal", v));
+    if (preferSame != null && preferSame.isBlank()) {
+      balancing.remove("PreferSame");
+    } else {
+      set(preferSame, v -> balancing.put("PreferSame", v.strip()));
+    }
     set(slowStart, v -> balancing.put("SlowStart", notNegative("endpoint-slow-start", v)));
     set(eject, v -> balancing.put("EjectOutliers", v));
     for (KeyValue weight : weights) {

@@ -369,6 +369,9 @@ final class ServiceText {
       line(" Affinity:\t" + balancing.affinity());
     }
     field(" Prefer local:\t", balancing.preferLocal());
+    if (balancing.preferSame() != null) {
+      line(" Prefer same:\t" + balancing.preferSame());
+    }
     if (balancing.weights() != null) {
       List<String> weights = new ArrayList<>();
       new TreeMap<>(balancing.weights()).forEach((node, n) -> weights.add(node + "=" + n));

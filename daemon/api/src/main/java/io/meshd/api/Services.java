@@ -565,6 +565,8 @@ public final class Services {
    * @param affinity none (default), or client-ip: all flows of a client go to one task while it is
    *     ready
    * @param preferLocal whether to use tasks on other nodes only when this one has none
+   * @param preferSame a node label: tasks on nodes with another value than this node's are used
+   *     only when no task on the others works
    * @param weights by node ID or hostname, 0 to 1000; 100 for nodes not listed; 0 for no new flows
    * @param slowStart nanoseconds over which a task that became ready grows to its full share
    * @param ejectOutliers whether tasks that refuse connections are left out for a while; default
@@ -574,9 +576,12 @@ public final class Services {
   public record Balancing(
       @JsonProperty("Affinity") @Nullable String affinity,
       @JsonProperty("PreferLocal") @Nullable Boolean preferLocal,
+      @JsonProperty("PreferSame") @Nullable String preferSame,
       @JsonProperty("Weights") @Nullable Map<String, Integer> weights,
       @JsonProperty("SlowStart") @Nullable Long slowStart,
-      @JsonProperty("EjectOutliers") @Nullable Boolean ejectOutliers) {}
+      @JsonProperty("EjectOutliers") @Nullable Boolean ejectOutliers) {
+    public static final Balancing DEFAULT = new Balancing(null, null, null, null, null, null);
+  }
 
   /**
    * @param protocol tcp or udp

@@ -192,4 +192,11 @@ public record ClusterState(
   public List<NodeRecord> presentNodes() {
     return nodes.values().stream().filter(node -> !node.abandoned()).toList();
   }
+
+  /** The ID of the node of a task or an endpoint; empty if there is none. */
+  public String nodeIdOf(String taskOrEndpoint) {
+    TaskRecord task = tasks.get(taskOrEndpoint);
+    EndpointRecord endpoint = task == null ? endpoints.get(taskOrEndpoint) : null;
+    return task != null ? task.nodeId() : endpoint != null ? endpoint.nodeId() : "";
+  }
 }

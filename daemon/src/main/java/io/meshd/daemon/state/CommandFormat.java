@@ -158,6 +158,9 @@ public final class CommandFormat {
   /** Nodes that say what their mounts hold, and the rules that keep a slot with such data. */
   public static final int NODE_DATA = 16;
 
+  /** Services that prefer the tasks at a client's own site. */
+  public static final int SITES = 16;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = COMPOSE_LIFE_CYCLE;
 

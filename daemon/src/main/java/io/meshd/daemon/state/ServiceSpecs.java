@@ -210,7 +210,7 @@ public final class ServiceSpecs {
   public static Services.Balancing balancing(Services.ServiceSpec spec) {
     Services.EndpointSpec endpoint = spec.endpointSpec();
     return endpoint == null || endpoint.balancing() == null
-        ? new Services.Balancing(null, null, null, null, null)
+        ? Services.Balancing.DEFAULT
         : endpoint.balancing();
   }
 

@@ -81,6 +81,9 @@ public record SpecGate<V>(
           // Old log entries may have any label, so LABELS has the managers' part of this gate.
           ofTask(CommandFormat.COMPOSE_LIFE_CYCLE, _ -> false)
               .onTasksNode("Compose's life cycle", ComposeLabels::isUsedBy),
+          ofEndpoint(
+              CommandFormat.SITES,
+              endpoint -> endpoint.balancing() == null ? null : endpoint.balancing().preferSame()),
           ofEndpoint(CommandFormat.EXCLUSIVE_ADDRESSES, EndpointSpec::floatingExclusive)
               .onAllNodes("an exclusive floating address", exclusive -> exclusive));
 

@@ -44,7 +44,8 @@ public enum ServiceSetting {
       "/TaskTemplate/ContainerSpec/HostAccess/Socket",
       Syntax.WORD,
       DiscoverySocket.VALUE),
-  ALLOW_TO("allow-to", "/EndpointSpec/Policy/AllowTo", Syntax.RULES);
+  ALLOW_TO("allow-to", "/EndpointSpec/Policy/AllowTo", Syntax.RULES),
+  PREFER_SAME("endpoint-prefer-same", "/EndpointSpec/Balancing/PreferSame", Syntax.TEXT);
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";

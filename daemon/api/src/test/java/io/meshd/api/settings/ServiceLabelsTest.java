@@ -86,6 +86,7 @@ class ServiceLabelsTest {
   void spellingMakesNoDifference() throws IOException {
     assertMeans("true", "privileged", "true", " TRUE\r\n", "Yes", "on", "1", "\"true\"", "'y'");
     assertMeans("'discovery'", "socket", "discovery", " Discovery");
+    assertMeans("'zone'", "endpoint-prefer-same", "zone", " zone\r\n", "\"zone\"");
     assertMeans("false", "endpoint-eject", "False", "no", "OFF", "0");
     assertMeans(
         "67108864",

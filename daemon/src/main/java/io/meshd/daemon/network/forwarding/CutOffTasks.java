@@ -1,9 +1,7 @@
 package io.meshd.daemon.network.forwarding;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.IpAddress;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -24,10 +22,7 @@ public final class CutOffTasks {
       return _ -> false;
     }
     return id -> {
-      TaskRecord task = state.tasks().get(id);
-      EndpointRecord endpoint = state.endpoints().get(id);
-      String nodeId = task != null ? task.nodeId() : endpoint != null ? endpoint.nodeId() : "";
-      NodeRecord node = state.nodes().get(nodeId);
+      NodeRecord node = state.nodes().get(state.nodeIdOf(id));
       return node != null
           && (node.lost()
               || (node.up() && !silent.isEmpty() && silent.contains(IpAddress.parse(node.vtep()))));

@@ -62,7 +62,7 @@ public final class ForwardingCompiler {
     this.only = only;
     this.state = state;
     this.nodeId = nodeId;
-    services = new VirtualServiceCompiler(state);
+    services = new VirtualServiceCompiler(state, nodeId);
     preserved = new PreservedCompiler(state, ports);
   }
 

@@ -15,6 +15,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SiteLabel;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.dataplane.sys.thread.Failures;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Compiles the published ports of a node from the cluster's state. Pure. */
@@ -179,6 +181,7 @@ final class IngressCompiler {
         new IngressPort.Balancing(
             "client-ip".equals(balancing.affinity()),
             Boolean.TRUE.equals(balancing.preferLocal()),
+            sameSite(balancing, own),
             Objects.requireNonNullElse(balancing.slowStart(), 0L),
             !Boolean.FALSE.equals(balancing.ejectOutliers())),
         backendsOf(service, port, own).stream()
@@ -199,6 +202,15 @@ final class IngressCompiler {
     List<ServiceBackend> listening =
         serving.stream().filter(backend -> backend.answersOn(service, port)).toList();
     return listening.isEmpty() ? serving : listening;
+  }
+
+  private Set<String> sameSite(Balancing balancing, List<ServiceBackend> backends) {
+    SiteLabel label = SiteLabel.of(balancing);
+    NodeRecord here = state.nodes().get(nodeId);
+    return backends.stream()
+        .filter(backend -> label != null && label.isSameSite(here, backend.node))
+        .map(ServiceBackend::id)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   private static IngressPort.ClientAddress clientAddress(PortConfig port) {

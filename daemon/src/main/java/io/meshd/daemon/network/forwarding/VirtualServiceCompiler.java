@@ -10,6 +10,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SiteLabel;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.dataplane.ForwardingSpec.Address;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VirtualServiceCompiler {
   private final ClusterState state;
+  private final @Nullable NodeRecord here;
 
   private final Map<String, List<FoundBackend>> backends = new HashMap<>();
 
@@ -48,8 +51,10 @@ final class VirtualServiceCompiler {
 
   private record FoundBackend(VipBackend backend, NodeRecord node) {}
 
-  VirtualServiceCompiler(ClusterState state) {
+  /** {@code nodeId}: of the node whose clients use the virtual IPs. */
+  VirtualServiceCompiler(ClusterState state, String nodeId) {
     this.state = state;
+    here = state.nodes().get(nodeId);
     NamedBackends named = new NamedBackends(state);
     Set<String> staying = new HashSet<>();
     for (TaskRecord task : state.tasks().values()) {
@@ -147,13 +152,14 @@ final class VirtualServiceCompiler {
     Ipv4Address ip = Ipv4Address.parse(vip.addr().substring(0, vip.addr().indexOf('/')));
     NetworkRecord network = state.networks().get(vip.networkId());
     String ipv6 = network == null ? null : network.ipv6Of(ip.toString());
+    List<FoundBackend> found = backends.getOrDefault(key(vip.networkId(), service.id()), List.of());
     return new VirtualService(
         service.id(),
         service.name(),
         new Address(
             ip, ForwardingCompiler.macOf(ip), ipv6 == null ? null : Ipv6Address.parse(ipv6)),
-        balancing(ServiceSpecs.balancing(service.spec())),
-        sorted(backends.getOrDefault(key(vip.networkId(), service.id()), List.of())),
+        balancing(ServiceSpecs.balancing(service.spec()), found),
+        sorted(found),
         ServiceSpecs.wantsTasks(service.spec()) && !removed.contains(service.id()));
   }
 
@@ -202,15 +208,20 @@ final class VirtualServiceCompiler {
         service.id(),
         service.name(),
         new Address(ip, ForwardingCompiler.macOf(ip)),
-        balancing(new Services.Balancing(null, null, null, null, null)),
+        Balancing.DEFAULT,
         sorted(found),
         true);
   }
 
-  private static Balancing balancing(Services.Balancing spec) {
+  private Balancing balancing(Services.Balancing spec, List<FoundBackend> found) {
+    SiteLabel label = SiteLabel.of(spec);
     return new Balancing(
         "client-ip".equals(spec.affinity()) ? Choice.CLIENT_ADDRESS : Choice.FEWEST_FLOWS,
         Boolean.TRUE.equals(spec.preferLocal()),
+        found.stream()
+            .filter(each -> label != null && label.isSameSite(here, each.node))
+            .map(each -> each.backend.id())
+            .collect(Collectors.toUnmodifiableSet()),
         Objects.requireNonNullElse(spec.slowStart(), 0L),
         !Boolean.FALSE.equals(spec.ejectOutliers()));
   }

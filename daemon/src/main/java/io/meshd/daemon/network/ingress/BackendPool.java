@@ -2,12 +2,17 @@ package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
+import io.meshd.dataplane.lb.Ejection;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +26,11 @@ final class BackendPool {
   private volatile Balancing balancing = Balancing.DEFAULT;
   private volatile BackendPicker all = new BackendPicker(List.of(), Balancing.DEFAULT);
 
+  private volatile Function<String, RoundTrip> roundTrips = _ -> RoundTrip.NONE;
   private final AtomicInteger version = new AtomicInteger();
 
-  /** Backends on this node, where the port prefers them; else empty. */
-  private volatile BackendPicker local = all;
+  /** The backends that are tried first, if the port asks for it: this node's, then its site's. */
+  private volatile List<BackendPicker> preferred = List.of();
 
   /** Sets the list. A backend that stays keeps its load and history; weight 0 excludes one. */
   void replace(List<Backend> backends, Balancing balancing) {
@@ -35,6 +41,7 @@ final class BackendPool {
     Map<BackendHealth.Key, BackendHealth> next = new HashMap<>();
     List<BackendHealth> ready = new ArrayList<>();
     List<BackendHealth> onThisNode = new ArrayList<>();
+    List<BackendHealth> atThisSite = new ArrayList<>();
     for (Backend backend : backends) {
       if (backend.weight() <= 0) {
         continue;
@@ -51,11 +58,18 @@ final class BackendPool {
       if (balancing.preferLocal() && backend.local()) {
         onThisNode.add(health);
       }
+      if (balancing.sameSite().contains(backend.taskId())) {
+        atThisSite.add(health);
+      }
     }
     known.clear();
     known.putAll(next);
     this.balancing = balancing;
-    local = new BackendPicker(onThisNode, balancing);
+    preferred =
+        Stream.of(onThisNode, atThisSite)
+            .filter(near -> !near.isEmpty())
+            .map(near -> new BackendPicker(near, balancing))
+            .toList();
     all = new BackendPicker(ready, balancing);
     version.incrementAndGet();
   }
@@ -67,6 +81,22 @@ final class BackendPool {
   BackendHealth healthOf(Backend backend) {
     BackendHealth health = known.get(BackendHealth.Key.of(backend));
     return health == null ? new BackendHealth(backend) : health;
+  }
+
+  /** Sets the source of the round trip to a backend, by its ID. It must not block. */
+  void useRoundTrips(Function<String, RoundTrip> source) {
+    roundTrips = source;
+  }
+
+  /** Nanoseconds that the link to a backend's node adds to a connect. */
+  long delayOf(BackendHealth backend) {
+    return roundTrips.apply(backend.backend().taskId()).allowance();
+  }
+
+  /** Nanoseconds by which a connect to this backend may exceed its limit. */
+  long patienceWith(BackendHealth backend) {
+    long affinity = balancing.byClientAddress() ? Ejection.AFFINITY_MILLIS : 0;
+    return delayOf(backend) + TimeUnit.MILLISECONDS.toNanos(affinity);
   }
 
   /** Whether a backend that refuses connections is avoided. */
@@ -99,17 +129,28 @@ final class BackendPool {
    * @param client hash of the client's address
    */
   @Nullable BackendHealth choose(Collection<BackendHealth> tried, long client, long nowNanos) {
-    BackendHealth localBackend =
-        local.size() == 0 ? null : local.pickHealthy(tried, client, nowNanos);
-    return localBackend == null ? all.pickAny(tried, client, nowNanos) : localBackend;
+    return pick(preferred, all, tried, client, nowNanos);
+  }
+
+  private static @Nullable BackendHealth pick(
+      List<BackendPicker> first,
+      BackendPicker any,
+      Collection<BackendHealth> tried,
+      long client,
+      long nowNanos) {
+    for (BackendPicker picker : first) {
+      BackendHealth near = picker.pickHealthy(tried, client, nowNanos);
+      if (near != null) {
+        return near;
+      }
+    }
+    return any.pickAny(tried, client, nowNanos);
   }
 
   /** What {@link #choose} would return for a new connection; uses up no turn. */
   @Nullable BackendHealth previewChoice(long client, long nowNanos) {
-    BackendPicker localCopy = local.copy();
-    BackendHealth localBackend =
-        localCopy.size() == 0 ? null : localCopy.pickHealthy(List.of(), client, nowNanos);
-    return localBackend == null ? all.copy().pickAny(List.of(), client, nowNanos) : localBackend;
+    List<BackendPicker> copies = preferred.stream().map(BackendPicker::copy).toList();
+    return pick(copies, all.copy(), List.of(), client, nowNanos);
   }
 
   List<PortStatus.BackendStats> statuses() {

@@ -2,6 +2,7 @@ package io.meshd.daemon.network.ingress;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,12 +95,23 @@ public record IngressPort(
    *
    * @param byClientAddress picks by the client's IP (Maglev), else by the fewest connections of two
    * @param preferLocal uses backends on other nodes only when this node has none
+   * @param sameSite IDs of the backends that are preferred to all others except local ones
    * @param slowStartNanos time in which a new backend grows to its full share; 0: at once
    * @param ejectOutliers backends that refuse connections are left out for a while, with back-off
    */
   public record Balancing(
-      boolean byClientAddress, boolean preferLocal, long slowStartNanos, boolean ejectOutliers) {
+      boolean byClientAddress,
+      boolean preferLocal,
+      Set<String> sameSite,
+      long slowStartNanos,
+      boolean ejectOutliers) {
     public static final Balancing DEFAULT = new Balancing(false, false, 0, true);
+
+    /** Without a preferred site. */
+    public Balancing(
+        boolean byClientAddress, boolean preferLocal, long slowStartNanos, boolean ejectOutliers) {
+      this(byClientAddress, preferLocal, Set.of(), slowStartNanos, ejectOutliers);
+    }
   }
 
   /**

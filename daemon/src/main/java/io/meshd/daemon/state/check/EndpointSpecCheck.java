@@ -6,6 +6,7 @@ import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SiteLabel;
 import io.meshd.ipam.Ipv4;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,6 +147,12 @@ public final class EndpointSpecCheck {
     Long slowStart = balancing.slowStart();
     if (slowStart != null && slowStart < 0) {
       throw Refusal.invalid("EndpointSpec: endpoint slow start cannot be negative");
+    }
+    SiteLabel site = SiteLabel.of(balancing);
+    if (site != null && !site.isValid()) {
+      throw Refusal.invalid(
+          "EndpointSpec: invalid endpoint-prefer-same \"%s\": use the key of one node label, without a value, such as zone"
+              .formatted(balancing.preferSame()));
     }
     weights(balancing)
         .forEach(

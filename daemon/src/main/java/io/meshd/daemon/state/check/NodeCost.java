@@ -143,7 +143,7 @@ final class NodeCost {
     }
   }
 
-  /** The virtual IPs share a table, the ports another, and prefer-local doubles each. */
+  /** The virtual IPs share a table, the ports another, and each preference adds one to both. */
   private void addAffinity(ServiceSpec spec) {
     var balancing = ServiceSpecs.balancing(spec);
     if ("client-ip".equals(balancing.affinity())) {
@@ -152,7 +152,10 @@ final class NodeCost {
           ServiceSpecs.dnsrr(spec)
               ? 0
               : Math.min(1, ServiceSpecs.networks(spec).size() + published);
-      long each = Boolean.TRUE.equals(balancing.preferLocal()) ? 2 : 1;
+      long each =
+          1
+              + (Boolean.TRUE.equals(balancing.preferLocal()) ? 1 : 0)
+              + (balancing.preferSame() != null ? 1 : 0);
       add(spec, Unit.AFFINITY_TABLE, (vips + published) * each);
     }
   }

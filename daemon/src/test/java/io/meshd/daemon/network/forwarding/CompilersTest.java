@@ -132,7 +132,7 @@ class CompilersTest {
         new Services.EndpointSpec(
             "vip",
             null,
-            new Services.Balancing("client-ip", null, Map.of("n2", 7), 5_000L, null),
+            new Services.Balancing("client-ip", null, null, Map.of("n2", 7), 5_000L, null),
             null),
         List.of(
             new Services.VirtualIp(net, "10.0.1.2/24"), new Services.VirtualIp("x", "1.2.3.4/8")));
@@ -353,7 +353,7 @@ class CompilersTest {
         new Services.EndpointSpec(
             "vip",
             null,
-            new Services.Balancing("client-ip", true, Map.of("n2", 7), 5_000L, false),
+            new Services.Balancing("client-ip", true, null, Map.of("n2", 7), 5_000L, false),
             null),
         new Services.PortConfig(null, "tcp", 80, 8080, "ingress", "10.99.0.1", "proxy-v2"));
     String first = task("n1", "10.0.1.3");

@@ -293,7 +293,7 @@ class LiveStateTest {
               ClusterState live = WholeLiveState.of(three.state(), facts, "n1");
               var port = IngressCompiler.compile(live, "n1", List.of()).getFirst();
               assertEquals(used, port.backends().stream().map(each -> each.taskId()).toList());
-              var vip = new VirtualServiceCompiler(live).on("net").getFirst();
+              var vip = new VirtualServiceCompiler(live, "n1").on("net").getFirst();
               assertEquals(
                   used,
                   vip.backends().stream()

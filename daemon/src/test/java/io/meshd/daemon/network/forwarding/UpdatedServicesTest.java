@@ -75,10 +75,10 @@ class UpdatedServicesTest {
     updated.done(TestCluster.createService("web", TestCluster.spec("web", 1, "old")));
     updated.tasks("web", "n1", "before");
     updated.report(TaskState.RUNNING, "before");
-    List<VirtualService> balanced = new VirtualServiceCompiler(updated.state()).on("old");
+    List<VirtualService> balanced = new VirtualServiceCompiler(updated.state(), "n1").on("old");
     assertEquals(1, balanced.getFirst().backends().size());
     updated.done(updated.update("web", TestCluster.spec("web", 1, "new")));
-    assertEquals(balanced, new VirtualServiceCompiler(updated.state()).on("old"));
+    assertEquals(balanced, new VirtualServiceCompiler(updated.state(), "n1").on("old"));
   }
 
   private static Services.ServiceSpec labelled(Services.ServiceSpec spec) {

@@ -41,7 +41,7 @@ class VirtualServiceCompilerTest {
 
   /** Whether each backend keeps only the flows that it has, by address. */
   private Map<String, Boolean> draining(String net) {
-    VirtualServiceCompiler compiler = new VirtualServiceCompiler(cluster.state());
+    VirtualServiceCompiler compiler = new VirtualServiceCompiler(cluster.state(), "n1");
     Map<String, Boolean> draining = new HashMap<>();
     for (ForwardingSpec.VipBackend backend : compiler.on(net).getFirst().backends()) {
       draining.put(backend.ip().toString(), backend.draining());

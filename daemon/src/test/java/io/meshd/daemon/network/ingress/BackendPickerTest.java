@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -71,6 +72,18 @@ class BackendPickerTest {
     assertEquals(Map.of("there", 20), chosen(20));
     here.answered();
     assertEquals(Map.of("here", 20), chosen(20));
+  }
+
+  @Test
+  void prefersThisNodeThenItsSiteThenOthers() {
+    pool.replace(
+        List.of(of("here", 100, true), of("near", 100, false), of("far", 100, false)),
+        new Balancing(false, true, Set.of("here", "near"), 0, true));
+    for (String task : List.of("here", "near", "far")) {
+      assertEquals(Map.of(task, 20), chosen(20));
+      assertEquals(task, Objects.requireNonNull(pool.previewChoice(0, now)).backend().taskId());
+      Objects.requireNonNull(pool.choose(List.of(), 0, now)).failed(Errno.ECONNREFUSED, now);
+    }
   }
 
   @Test

@@ -10,15 +10,18 @@ import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.network.forwarding.ForeignClients;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SiteLabel;
 import io.meshd.daemon.state.machine.RuleSupport;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +54,7 @@ public final class RuleFindings {
       storedLabels(service, notes);
       misplacedLabels(service, notes);
       weights(service, state, notes);
+      sites(service, state, notes.about(service));
       foreign
           .of(service)
           .forEach(
@@ -179,5 +183,40 @@ public final class RuleFindings {
                 "correct or remove it in endpoint-weight");
       }
     }
+  }
+
+  /**
+   * Finds the nodes whose clients get tasks at any site, although the service prefers their own.
+   */
+  private static void sites(ServiceRecord service, ClusterState state, Notes notes) {
+    SiteLabel label = SiteLabel.of(ServiceSpecs.balancing(service.spec()));
+    if (label == null) {
+      return;
+    }
+    List<String> unlabelled = hostnames(state, node -> label.siteOf(node).isEmpty());
+    List<String> older = hostnames(state, node -> !node.knows(CommandFormat.SITES));
+    String start = "service %s: endpoint-prefer-same has no effect on ".formatted(service.name());
+    if (!unlabelled.isEmpty()) {
+      notes.warning(
+          FindingCode.LABEL_IGNORED,
+          start
+              + "nodes without the label %s: %s"
+                  .formatted(label.name(), String.join(", ", unlabelled)),
+          "add the label with `meshctl node update --label-add KEY=VALUE NODE`, or correct its name");
+    }
+    if (!older.isEmpty()) {
+      notes.warning(
+          FindingCode.LABEL_IGNORED,
+          start + "nodes with an older meshd: " + String.join(", ", older),
+          "upgrade meshd on these nodes");
+    }
+  }
+
+  private static List<String> hostnames(ClusterState state, Predicate<NodeRecord> which) {
+    return state.nodes().values().stream()
+        .filter(node -> !node.gone() && which.test(node))
+        .map(NodeRecord::hostname)
+        .sorted()
+        .toList();
   }
 }
