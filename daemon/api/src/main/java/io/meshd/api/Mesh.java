@@ -154,7 +154,7 @@ public final class Mesh {
    * @param address IP:port
    * @param state alive, suspect, dead or left
    * @param syncedMillis time since records were last compared with it; null for never
-   * @param roundTripMicros of its last ping that was answered in time; null for none
+   * @param roundTripMicros of its last ping that was answered; null for none
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record GossipMember(

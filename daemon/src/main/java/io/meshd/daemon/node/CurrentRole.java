@@ -59,6 +59,7 @@ final class CurrentRole implements AutoCloseable {
     this.peers = peers;
     role = factory.open(context);
     nodes = ClusterClient.ofNodes(role.credentials());
+    nodes.useRoundTrips(peers.roundTrips()::to);
     reader = new NodeClient(nodes);
     leaderCheck = PeriodicCheck.start(() -> peers.setFollowsLeader(role.followsLeader()));
   }
@@ -85,6 +86,7 @@ final class CurrentRole implements AutoCloseable {
       manager.duties().setLivenessSource(this::livenessOf, this::answers);
       manager.duties().setKeyHolderSource(this::keyHoldingOf);
     }
+    to.useRoundTrips(peers.roundTrips()::to);
     to.subscribe(opened);
     to.start();
     opened.openWhen(to::worksAlone);
@@ -164,7 +166,8 @@ final class CurrentRole implements AutoCloseable {
 
   private boolean answers(NodeRecord node, NodeLiveness.Port port) throws InterruptedException {
     return switch (port) {
-      case GOSSIP -> peers.answersPing(node.id(), PROBE_LIMIT);
+      case GOSSIP ->
+          peers.answersPing(node.id(), peers.roundTrips().to(node.id()).extend(PROBE_LIMIT, 1));
       case CONTROL -> reader.responds(node.id(), node.controlAddress(), PROBE_LIMIT);
     };
   }

@@ -2,6 +2,7 @@ package io.meshd.daemon.node;
 
 import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.host.log.Logging;
@@ -35,12 +36,14 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.container.ContainerSocket;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,7 +89,7 @@ final class NodeApi implements AutoCloseable {
     this.engine = engine;
     this.server = server;
     this.node = node;
-    cluster = new ClusterAccess(swarm, swarm::forward, this::readFrom, clock);
+    cluster = new ClusterAccess(swarm, swarm::forward, new OtherNodes(), clock);
     InetSocketAddress apiAddr = config.apiAddr();
     tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
@@ -240,13 +243,24 @@ final class NodeApi implements AutoCloseable {
             || api.getAddress().equals(InetAddress.ofLiteral(address)));
   }
 
-  private InputStream readFrom(NodeRecord other, String pathAndQuery, Duration limit)
-      throws IOException {
-    return node.active()
-        .find()
-        .orElseThrow(() -> new IOException(SwarmControl.NOT_IN_SWARM))
-        .currentRole()
-        .readFrom(other, pathAndQuery, limit);
+  private final class OtherNodes implements NodeReader {
+    @Override
+    public InputStream get(NodeRecord other, String pathAndQuery, Duration limit)
+        throws IOException {
+      return node.active()
+          .find()
+          .orElseThrow(() -> new IOException(SwarmControl.NOT_IN_SWARM))
+          .currentRole()
+          .readFrom(other, pathAndQuery, limit);
+    }
+
+    @Override
+    public RoundTrip slowest(Collection<NodeRecord> others) {
+      return node.active().find().stream()
+          .map(now -> now.currentRole().nodes())
+          .flatMap(client -> others.stream().map(other -> client.roundTrip(other.controlAddress())))
+          .reduce(RoundTrip.NONE, RoundTrip::max);
+    }
   }
 
   @Override

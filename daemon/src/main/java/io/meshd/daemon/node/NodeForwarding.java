@@ -184,12 +184,14 @@ final class NodeForwarding implements AutoCloseable {
       ingress.reportPortsTo(firewall::filter);
       gossipPort.close();
       peers = opened.add(openPeers(config, identity, gossipIp, this::onView));
+      peers.roundTrips().measureBy(dataplane::roundTrip);
       var _ = opened.add(PeriodicCheck.start(this::checkPaths));
       loop =
           opened.add(
               new ForwardingLoop(nodeId, plumbing, dataplane, ingress, names, this::onTables));
       ingress.judgePathsBy(
           () -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
+      ingress.useRoundTrips(id -> peers.roundTrips().toBackend(loop.served().get(), id));
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =

@@ -6,15 +6,19 @@ import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -22,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -34,12 +39,19 @@ import org.jspecify.annotations.Nullable;
  * <p>A TLS connection keeps the certificate that it began with, and so does one that resumes its
  * session (RFC 8446, 2.2); both are refused once that certificate has expired. So after a renewal
  * new calls use a new HTTP client, which shares neither connections nor sessions with the old one.
+ *
+ * <p>Callers give time limits for a fast link, and this class extends them by the round trip to the
+ * node ({@link ControlRoundTrips}).
  */
 public final class ClusterClient implements AutoCloseable {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
+  /** Round trips of a request on a new connection: TCP, TLS and HTTP. */
+  public static final int REQUEST_TRIPS = 3;
+
+  private final ControlRoundTrips roundTrips = new ControlRoundTrips();
   private final Supplier<Object> certificate;
   private final TlsDialer dialer;
   private Connections current;
@@ -49,7 +61,8 @@ public final class ClusterClient implements AutoCloseable {
 
   private boolean closed;
 
-  private record Connections(Object certificate, HttpClient http) {}
+  /** {@code clients}: by their limit for TCP and TLS together, which the JDK fixes for each. */
+  private record Connections(Object certificate, Map<Duration, HttpClient> clients) {}
 
   /** {@code certificate}: what new connections present; a change makes a new HTTP client. */
   ClusterClient(Supplier<SSLContext> contexts, Supplier<Object> certificate) {
@@ -60,14 +73,20 @@ public final class ClusterClient implements AutoCloseable {
   ClusterClient(TlsDialer dialer, Supplier<Object> certificate) {
     this.certificate = certificate;
     this.dialer = dialer;
-    this.current = new Connections(certificate.get(), open());
+    this.current = connections(certificate.get());
   }
 
-  private HttpClient open() {
+  private Connections connections(Object presented) {
+    Map<Duration, HttpClient> clients = new HashMap<>();
+    clients.put(dialer.connectLimit(), open(dialer.connectLimit()));
+    return new Connections(presented, clients);
+  }
+
+  private HttpClient open(Duration connectLimit) {
     return HttpClient.newBuilder()
         .sslContext(dialer.contexts().get())
         .version(HttpClient.Version.HTTP_1_1)
-        .connectTimeout(dialer.connectLimit())
+        .connectTimeout(connectLimit)
         .executor(Executors.newVirtualThreadPerTaskExecutor())
         .build();
   }
@@ -84,16 +103,32 @@ public final class ClusterClient implements AutoCloseable {
         () -> TlsContexts.clientOfNodes(credentials), credentials::certificate);
   }
 
-  private synchronized HttpClient http() {
+  /** Sets the source of the measured round trip to a control address. It must not block. */
+  public void useRoundTrips(Function<String, RoundTrip> source) {
+    roundTrips.use(source);
+  }
+
+  /** {@code address}: host:port. */
+  public RoundTrip roundTrip(String address) {
+    return roundTrips.to(address);
+  }
+
+  private synchronized HttpClient http(RoundTrip link) {
     Object now = certificate.get();
     if (!closed && !now.equals(current.certificate)) {
       if (previous != null) {
-        previous.http.shutdown();
+        previous.clients.values().forEach(HttpClient::shutdown);
       }
       previous = current;
-      current = new Connections(now, open());
+      current = connections(now);
     }
-    return current.http;
+    // The limit doubles, so that there are few clients. The usual one has a second to spare.
+    Duration limit = dialer.connectLimit();
+    Duration needed = link.extend(limit.dividedBy(2), 2);
+    while (!closed && limit.compareTo(needed) < 0) {
+      limit = limit.multipliedBy(2);
+    }
+    return current.clients.computeIfAbsent(limit, this::open);
   }
 
   /**
@@ -110,10 +145,15 @@ public final class ClusterClient implements AutoCloseable {
       byte[] body,
       Duration limit)
       throws IOException, InterruptedException {
-    return http()
-        .send(
-            request(address, method, target, headers, body, limit),
-            HttpResponse.BodyHandlers.ofInputStream());
+    RoundTrip link = roundTrip(address);
+    HttpRequest request =
+        request(address, method, target, headers, body, link.extend(limit, REQUEST_TRIPS));
+    try {
+      return http(link).send(request, HttpResponse.BodyHandlers.ofInputStream());
+    } catch (HttpConnectTimeoutException e) {
+      roundTrips.timedOut(address);
+      throw e;
+    }
   }
 
   /**
@@ -126,7 +166,8 @@ public final class ClusterClient implements AutoCloseable {
   HttpResponse<InputStream> sendWhile(BooleanSupplier worthWaiting, HttpRequest request)
       throws IOException, InterruptedException {
     CompletableFuture<HttpResponse<InputStream>> answer =
-        http().sendAsync(request, HttpResponse.BodyHandlers.ofInputStream());
+        http(roundTrip(request.uri().getAuthority()))
+            .sendAsync(request, HttpResponse.BodyHandlers.ofInputStream());
     try {
       while (worthWaiting.getAsBoolean()) {
         try {
@@ -185,8 +226,8 @@ public final class ClusterClient implements AutoCloseable {
   public Stream stream(String address, String target, Duration silence) throws IOException {
     Socket tcp = new Socket();
     try {
-      SSLSocket tls = dialer.open(tcp, address, TlsDialer.HTTP);
-      tls.setSoTimeout((int) silence.toMillis());
+      SSLSocket tls = dial(tcp, address, TlsDialer.HTTP);
+      tls.setSoTimeout((int) roundTrip(address).extend(silence, 2).toMillis());
       RequestHead head = new RequestHead("GET", target).header("Host", address);
       head.send(tls.getOutputStream(), StandardCharsets.US_ASCII, null);
       return new Stream(HttpAnswer.read(new BufferedInputStream(tls.getInputStream()), false), tcp);
@@ -206,7 +247,7 @@ public final class ClusterClient implements AutoCloseable {
       @Override
       public HttpWire connect() throws IOException {
         Socket tcp = new Socket();
-        SSLSocket tls = dialer.open(tcp, authority(), TlsDialer.HTTP);
+        SSLSocket tls = dial(tcp, authority(), TlsDialer.HTTP);
         if (!node.id().equals(TlsContexts.peerId(tls.getSession()))) {
           tcp.close();
           throw new SSLPeerUnverifiedException("another node responds at " + authority());
@@ -230,7 +271,7 @@ public final class ClusterClient implements AutoCloseable {
    */
   @Nullable SSLSocket connect(String address, String protocol) throws IOException {
     // Versions that do not know the protocol choose HTTP.
-    SSLSocket socket = dialer.open(new Socket(), address, protocol, TlsDialer.HTTP);
+    SSLSocket socket = dial(new Socket(), address, protocol, TlsDialer.HTTP);
     if (protocol.equals(socket.getApplicationProtocol())) {
       return socket;
     }
@@ -238,13 +279,22 @@ public final class ClusterClient implements AutoCloseable {
     return null;
   }
 
+  private SSLSocket dial(Socket tcp, String address, String... protocols) throws IOException {
+    try {
+      return dialer.over(roundTrip(address)).open(tcp, address, protocols);
+    } catch (SocketTimeoutException e) {
+      roundTrips.timedOut(address);
+      throw e;
+    }
+  }
+
   /** Aborts running calls. */
   @Override
   public synchronized void close() {
     closed = true;
-    current.http.shutdownNow();
+    current.clients.values().forEach(HttpClient::shutdownNow);
     if (previous != null) {
-      previous.http.shutdownNow();
+      previous.clients.values().forEach(HttpClient::shutdownNow);
     }
   }
 }

@@ -1,8 +1,10 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSocket;
 
 /**
@@ -22,25 +24,31 @@ public final class HeartbeatConnection implements AutoCloseable {
   private final SSLSocket socket;
   private final String manager;
   private final ManagerAddresses managers;
-  private boolean unanswered;
+  private final Duration answerLimit;
+  private final Supplier<RoundTrip> link;
+  private int unanswered;
 
   /**
    * @param socket connected, with {@link #PROTOCOL} chosen
    * @param manager its address, which each response puts first in {@code managers}
-   * @param answerLimit how long to wait for an answer
+   * @param answerLimit how long to wait for an answer on a fast link
    */
   HeartbeatConnection(
-      SSLSocket socket, String manager, ManagerAddresses managers, Duration answerLimit)
-      throws IOException {
+      SSLSocket socket,
+      String manager,
+      ManagerAddresses managers,
+      Duration answerLimit,
+      Supplier<RoundTrip> link) {
     this.socket = socket;
     this.manager = manager;
     this.managers = managers;
-    socket.setSoTimeout((int) answerLimit.toMillis());
+    this.answerLimit = answerLimit;
+    this.link = link;
   }
 
   /**
    * Sends a beat. The answer is read before the next one, when it has long been there, so that
-   * nothing wakes this thread for it.
+   * nothing wakes this thread for it. On a slow link, the beats of a round trip are under way.
    *
    * @throws IOException when the former beat had no response, or the manager is a rival; the
    *     connection is of no more use
@@ -49,13 +57,15 @@ public final class HeartbeatConnection implements AutoCloseable {
     if (managers.avoids(manager)) {
       throw new IOException("the manager leads a second cluster");
     }
-    if (unanswered) {
+    RoundTrip roundTrip = link.get();
+    socket.setSoTimeout((int) roundTrip.extend(answerLimit, 2).toMillis());
+    for (; unanswered > roundTrip.time().toSeconds(); unanswered--) {
       if (readResponse() != BEAT) {
         throw new IOException("the manager closed the heartbeat connection");
       }
       managers.prefer(manager);
     }
-    unanswered = true;
+    unanswered++;
     socket.getOutputStream().write(BEAT);
   }
 

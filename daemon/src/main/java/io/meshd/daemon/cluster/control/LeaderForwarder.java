@@ -75,6 +75,9 @@ public final class LeaderForwarder {
   /** Time until the response begins; longer than a proposal may take. */
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
+  /** The same for doctor, which takes longer with slow links or many nodes. */
+  private static final Duration DOCTOR_LIMIT = Duration.ofMinutes(10);
+
   /** How long a former leader may still take to answer after another one was elected. */
   private static final long FORMER_LEADER_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -169,7 +172,12 @@ public final class LeaderForwarder {
             client.sendWhile(
                 worthWaiting,
                 ClusterClient.request(
-                    manager, exchange.method(), target(exchange), headers, exchange.body(), LIMIT));
+                    manager,
+                    exchange.method(),
+                    target(exchange),
+                    headers,
+                    exchange.body(),
+                    exchange.path().equals(Paths.DOCTOR) ? DOCTOR_LIMIT : LIMIT));
         if (answer.statusCode() == NOT_LEADER) {
           discard(answer);
           continue;
@@ -221,12 +229,13 @@ public final class LeaderForwarder {
    * @return the response's status, or {@link #NO_RESPONSE}
    */
   private int askIfLeader(String manager) throws InterruptedException {
-    long end = System.nanoTime() + checkLimit.toNanos();
+    Duration limit = client.roundTrip(manager).extend(checkLimit, ClusterClient.REQUEST_TRIPS);
+    long end = System.nanoTime() + limit.toNanos();
     // While Raft hears it, it is only slow. Giving up would cost it another TLS handshake.
     BooleanSupplier worthWaiting =
         () -> System.nanoTime() - end < 0 || manager.equals(leader.get());
     Semaphore turn = turns.computeIfAbsent(manager, _ -> new Semaphore(1, true));
-    Duration patience = manager.equals(leader.get()) ? ELECTION_TIMEOUT : checkLimit;
+    Duration patience = manager.equals(leader.get()) ? ELECTION_TIMEOUT : limit;
     if (!turn.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS)) {
       return NO_RESPONSE;
     }

@@ -9,6 +9,7 @@ import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * A node calls at least once per second ({@link Heartbeat}). One that has yet to call this leader,
- * or to start after its join, has more time. A leader that loses all other nodes together is more
- * likely cut off itself, and waits {@value #ISOLATION_FACTOR} times as long. One that has lost
- * gossip with most calling nodes ({@link GossipLoss}) judges them by their calls. In both cases
- * another manager should lead ({@link #reasonToResign}).
+ * or to start after its join, has more time, and so has one behind a slow link. A leader that loses
+ * all other nodes together is more likely cut off itself, and waits {@value #ISOLATION_FACTOR}
+ * times as long. One that has lost gossip with most calling nodes ({@link GossipLoss}) judges them
+ * by their calls. In both cases another manager should lead ({@link #reasonToResign}).
  *
  * <p>A node that was dead in gossip counts as dead until others can reach it ({@link
  * ReachEvidence}). If the leader has gossip with no node and only one calls, nobody can tell whose
@@ -142,6 +143,8 @@ final class LivenessRule {
   /** Whether a node is not down only because the leader suspects itself. */
   private boolean holding;
 
+  private Function<String, RoundTrip> roundTrips = _ -> RoundTrip.NONE;
+
   /**
    * @param self the leader's ID
    * @param grace silence after which traffic avoids a node that gossip suspects
@@ -150,6 +153,11 @@ final class LivenessRule {
     this.self = self;
     this.grace = grace.toNanos();
     this.gossipLoss = new GossipLoss(RESIGN_GRACES * this.grace);
+  }
+
+  /** Sets the source of the round trip to a node, by its ID. */
+  synchronized void useRoundTrips(Function<String, RoundTrip> source) {
+    roundTrips = source;
   }
 
   private Signs of(String nodeId) {
@@ -472,6 +480,7 @@ final class LivenessRule {
         searching && (alive || node.gossip == GossipStatus.UNKNOWN)
             ? 2 * Math.max(limit, SEARCH_GRACES * grace)
             : limit;
+    allowed += roundTrips.apply(id).extend(Duration.ZERO, ClusterClient.REQUEST_TRIPS).toNanos();
     long failing = now - failingSince(node, now);
     if (failing > (isolated ? Math.max(allowed, ISOLATION_FACTOR * limit) : allowed)) {
       NodeCondition why =

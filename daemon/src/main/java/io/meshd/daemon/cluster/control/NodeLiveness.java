@@ -10,6 +10,7 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
 import io.meshd.dataplane.sys.thread.ControlLoop;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -104,6 +105,11 @@ public final class NodeLiveness implements AutoCloseable {
    */
   public void useGossip(Function<String, GossipStatus> status) {
     gossip = status;
+  }
+
+  /** Sets the source of the round trip to a node, by its ID. */
+  public void useRoundTrips(Function<String, RoundTrip> source) {
+    rule.useRoundTrips(source);
   }
 
   /** Sets how the leader finds out whether it can reach a node that gossip has lost. */

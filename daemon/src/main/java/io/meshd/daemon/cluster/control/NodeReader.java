@@ -2,9 +2,11 @@ package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Collection;
 
 /** Reads from another node's :2377 over mutual TLS. */
 @FunctionalInterface
@@ -21,6 +23,16 @@ public interface NodeReader {
    */
   InputStream get(NodeRecord node, String pathAndQuery, Duration limit)
       throws IOException, InterruptedException;
+
+  /** What allows for the links to all of these nodes. {@link #get} extends its limit by itself. */
+  default RoundTrip slowest(Collection<NodeRecord> nodes) {
+    return RoundTrip.NONE;
+  }
+
+  /** A limit for concurrent requests to these nodes, from the one for fast links. */
+  default Duration extend(Duration limit, Collection<NodeRecord> nodes) {
+    return slowest(nodes).extend(limit, ClusterClient.REQUEST_TRIPS);
+  }
 
   /** Whether an error of {@link #get} is the node's response 404. */
   static boolean isNotFound(IOException error) {

@@ -94,7 +94,10 @@ public final class RemoteReports {
     }
     String manager = known.getFirst();
     SSLSocket socket = client.connect(manager, HeartbeatConnection.PROTOCOL);
-    return socket == null ? null : new HeartbeatConnection(socket, manager, managers, beatLimit);
+    return socket == null
+        ? null
+        : new HeartbeatConnection(
+            socket, manager, managers, beatLimit, () -> client.roundTrip(manager));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -25,6 +26,11 @@ public record TlsDialer(
   public static final String HTTP = "http/1.1";
 
   public static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(4);
+
+  /** The same with limits for that link. */
+  TlsDialer over(RoundTrip link) {
+    return new TlsDialer(contexts, link.extend(connectLimit, 1), link.extend(handshakeLimit, 1));
+  }
 
   /**
    * Connects {@code tcp} and begins TLS on it.

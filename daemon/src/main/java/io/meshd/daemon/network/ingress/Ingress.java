@@ -4,6 +4,7 @@ import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.host.socket.RefusedClient;
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.dataplane.sys.thread.ControlLoop;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.ipam.Ipv6;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -80,6 +82,7 @@ public final class Ingress implements AutoCloseable {
   private volatile Map<String, List<PortHealth>> health = Map.of();
 
   private volatile Supplier<Predicate<String>> cutOff = () -> _ -> false;
+  private volatile Function<String, RoundTrip> roundTrips = _ -> RoundTrip.NONE;
 
   /** Set by the first {@link #apply}; until then the kept sockets are those of the last process. */
   private boolean applied;
@@ -150,6 +153,11 @@ public final class Ingress implements AutoCloseable {
    */
   public void judgePathsBy(Supplier<Predicate<String>> source) {
     cutOff = source;
+  }
+
+  /** Sets the source of the round trip to a task's node, by the task's ID. It must not block. */
+  public void useRoundTrips(Function<String, RoundTrip> source) {
+    roundTrips = source;
   }
 
   private void reportPorts(List<IngressPort> coming) {
@@ -362,10 +370,13 @@ public final class Ingress implements AutoCloseable {
   }
 
   private PublishedPort open(IngressPort port, HandoverReader handover) {
-    return switch (port.protocol()) {
-      case TCP -> new TcpPort(port, loops, limiter, keeper, main, watches::of);
-      case UDP -> new UdpPort(port, loops, limiter, keeper, main, handover);
-    };
+    PublishedPort opened =
+        switch (port.protocol()) {
+          case TCP -> new TcpPort(port, loops, limiter, keeper, main, watches::of);
+          case UDP -> new UdpPort(port, loops, limiter, keeper, main, handover);
+        };
+    opened.pool.useRoundTrips(id -> roundTrips.apply(id));
+    return opened;
   }
 
   /**

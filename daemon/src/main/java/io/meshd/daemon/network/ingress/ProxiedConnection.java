@@ -631,12 +631,18 @@ final class ProxiedConnection implements Poller.Ready {
   private void checkConnect(Side side, long nowNanos) {
     long running = loop.runningNanos(nowNanos);
     // If the backend has responded, the socket's event is on its way.
-    if (hasBackendLeft() || (running - deadlineNanos >= 0 && SocketTuning.awaitsSynAck(side.fd))) {
+    if (hasBackendLeft() || (isOverdue(running) && SocketTuning.awaitsSynAck(side.fd))) {
       attemptFailed(Errno.ETIMEDOUT);
       tryNext();
-    } else if (running - connectingSinceNanos >= HANG_NANOS) {
+    } else if (backendHealth != null
+        && running - connectingSinceNanos >= HANG_NANOS + port.pool().delayOf(backendHealth)) {
       noteHang(nowNanos);
     }
+  }
+
+  private boolean isOverdue(long runningNanos) {
+    return backendHealth != null
+        && runningNanos - deadlineNanos >= port.pool().patienceWith(backendHealth);
   }
 
   /** Most clients give up long before the last backend's time-out. */

@@ -5,6 +5,7 @@ import io.meshd.daemon.network.peers.PeerFacts.Life;
 import io.meshd.daemon.network.peers.PresenceCodec.BackendRecord;
 import io.meshd.daemon.network.peers.PresenceCodec.Place;
 import io.meshd.daemon.state.RecordMap;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.gossip.GossipListener;
 import io.meshd.gossip.MemberStatus;
 import io.meshd.gossip.wire.Bytes;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
@@ -70,6 +72,11 @@ final class PeerTable implements GossipListener {
     this.lifeChanged = lifeChanged;
     this.self = self;
     this.changed = changed;
+  }
+
+  /** Sets the source of the round trip to a node, by its ID. */
+  void useRoundTrips(Function<String, RoundTrip> source) {
+    silent.useRoundTrips(source);
   }
 
   PeerFacts facts() {

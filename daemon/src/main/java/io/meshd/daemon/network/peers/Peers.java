@@ -66,6 +66,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final String vtep;
   private final Consumer<PeerView> listener;
   private final PeerTable table;
+  private final NodeRoundTrips roundTrips = new NodeRoundTrips();
   private final OverruledNodes overruled = new OverruledNodes();
 
   // Used on the thread only.
@@ -136,6 +137,7 @@ public final class Peers implements StateListener, AutoCloseable {
             .stuckAfter(Duration.ofSeconds(30))
             .onPlatformThread();
     this.table = new PeerTable(self, rounds::wake, rounds::wakeUrgently, PeerTable.STALL_LIMIT);
+    table.useRoundTrips(roundTrips::to);
     gossip =
         Gossip.open(
             new GossipConfig(
@@ -151,6 +153,10 @@ public final class Peers implements StateListener, AutoCloseable {
             table);
     EventLoopGuard.exitOnDeath("gossip", gossip.thread());
     rounds.start();
+  }
+
+  public NodeRoundTrips roundTrips() {
+    return roundTrips;
   }
 
   /** Moves gossip's sockets to another IP address. */
@@ -216,6 +222,7 @@ public final class Peers implements StateListener, AutoCloseable {
     ClusterState state = Objects.requireNonNull(states.newest());
     boolean otherNodes = before == null || before.nodes() != state.nodes();
     if (otherNodes) {
+      roundTrips.use(state.nodes().values());
       // A worker that returns finds the others itself.
       seeds =
           state.nodes().values().stream()

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.peers;
 
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Finds nodes whose daemon is silent while their machine runs. Their kernels carry the frames of
@@ -27,7 +29,9 @@ import java.util.concurrent.TimeUnit;
  * of its kernel is an answer: a refused connection too. Thread-safe.
  */
 final class SilentNodes implements AutoCloseable {
-  private static final int ANSWER_MILLIS = 1000;
+  /** Long enough for a second SYN. */
+  private static final Duration ANSWER = Duration.ofMillis(1200);
+
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   /** A node that is back announces its endpoints one by one. */
@@ -35,12 +39,17 @@ final class SilentNodes implements AutoCloseable {
 
   private final Runnable changed;
   private final Map<String, Watch> watches = new ConcurrentHashMap<>();
+  private volatile Function<String, RoundTrip> roundTrips = _ -> RoundTrip.NONE;
 
   /**
    * @param changed called on a thread of this class after a node has gone from {@link #unattended}
    */
   SilentNodes(Runnable changed) {
     this.changed = changed;
+  }
+
+  void useRoundTrips(Function<String, RoundTrip> source) {
+    roundTrips = source;
   }
 
   /** IDs of the nodes whose endpoints stay where the state has them, whatever is announced. */
@@ -125,7 +134,7 @@ final class SilentNodes implements AutoCloseable {
         if (!opens(socket)) {
           return true; // cannot tell
         }
-        socket.connect(gossip, ANSWER_MILLIS);
+        socket.connect(gossip, (int) roundTrips.apply(node).extend(ANSWER, 1).toMillis());
         return true;
       } catch (ConnectException e) {
         return true; // refused by the machine's kernel, as nobody has the port

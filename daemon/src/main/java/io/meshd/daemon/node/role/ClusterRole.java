@@ -2,9 +2,9 @@ package io.meshd.daemon.node.role;
 
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.AgentMessages;
-import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
@@ -16,11 +16,13 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.dataplane.sys.OpenParts;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +34,9 @@ import org.slf4j.LoggerFactory;
 public abstract sealed class ClusterRole implements AutoCloseable
     permits ManagerRole, WorkerRole, LockedRole {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRole.class);
+
+  /** For all managers together on slow links; systemd kills a daemon that takes 30 s to stop. */
+  private static final Duration ANNOUNCEMENT_LIMIT = Duration.ofSeconds(12);
 
   /** All that the role starts and closes. */
   final OpenParts parts = new OpenParts();
@@ -69,6 +74,9 @@ public abstract sealed class ClusterRole implements AutoCloseable
 
   /** Whether to use the old state, {@code waited} after the start: no manager answers. */
   public abstract boolean worksAlone(Duration waited);
+
+  /** Sets the source of the round trip to a node, by its ID or its control address. */
+  public void useRoundTrips(Function<String, RoundTrip> source) {}
 
   /** Starts the work that belongs to the role. */
   public void start() {
@@ -173,9 +181,18 @@ public abstract sealed class ClusterRole implements AutoCloseable
   /** Tells the managers {@code what} happens, as far as they can be reached. */
   static void sendOrLog(Message message, String what) {
     try {
-      message.send();
-    } catch (IOException e) {
-      LOG.info("cannot notify a manager that {}: {}", what, ErrorText.of(e));
+      var answers =
+          NodeRequests.ask(
+              List.of(message),
+              ANNOUNCEMENT_LIMIT,
+              each -> {
+                each.send();
+                return true;
+              });
+      String failure = answers.getFirst().failure();
+      if (failure != null) {
+        LOG.info("cannot notify a manager that {}: {}", what, failure);
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -10,6 +10,7 @@ import io.meshd.daemon.cluster.orchestrate.Orchestrator;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.sys.OpenParts;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.function.Function;
@@ -57,6 +58,10 @@ public final class LeaderDuties {
       Function<String, NodeLiveness.GossipStatus> status, NodeLiveness.Prober prober) {
     liveness.useGossip(status);
     liveness.useProber(prober);
+  }
+
+  void useRoundTrips(Function<String, RoundTrip> byNodeId) {
+    liveness.useRoundTrips(byNodeId);
   }
 
   /** What the orchestrator could not do, by service ID; empty unless this node leads. */

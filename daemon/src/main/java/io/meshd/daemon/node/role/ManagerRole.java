@@ -36,6 +36,7 @@ import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -45,6 +46,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -346,6 +348,12 @@ public final class ManagerRole extends ClusterRole {
   @Override
   public ControlRoutes controlRoutes() {
     return controlRoutes;
+  }
+
+  @Override
+  public void useRoundTrips(Function<String, RoundTrip> source) {
+    client.useRoundTrips(source);
+    duties().useRoundTrips(source);
   }
 
   @Override

@@ -19,10 +19,12 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A worker: gets its states from a manager's stream, and keeps the last one without it. */
@@ -33,6 +35,7 @@ public final class WorkerRole extends ClusterRole {
   private final AuthorityFollower authority;
   private final CertificateRenewal renewal;
 
+  private final ClusterClient client;
   private final ManagerAddresses managers;
   private final StateWatch watch;
   private final RemoteReports remote;
@@ -43,7 +46,7 @@ public final class WorkerRole extends ClusterRole {
   public WorkerRole(NodeContext context) {
     super(context);
     NodeCredentials credentials = credentials();
-    ClusterClient client = parts.add(ClusterClient.ofManagers(credentials));
+    client = parts.add(ClusterClient.ofManagers(credentials));
     LatestWrite addresses = new LatestWrite();
     managers =
         new ManagerAddresses(
@@ -92,6 +95,11 @@ public final class WorkerRole extends ClusterRole {
         });
     watch.subscribe(renewal);
     watch.start();
+  }
+
+  @Override
+  public void useRoundTrips(Function<String, RoundTrip> source) {
+    client.useRoundTrips(source);
   }
 
   @Override

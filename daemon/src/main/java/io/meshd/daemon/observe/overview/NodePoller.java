@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.overview;
 
+import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -37,7 +38,8 @@ final class NodePoller<R> {
   }
 
   /** Returns the readings by node ID. Call it from one thread at a time. */
-  Map<String, LastReading<R>> ask(ClusterState state) throws InterruptedException {
+  Map<String, LastReading<R>> ask(ClusterState state, NodeReader links)
+      throws InterruptedException {
     nodes.keySet().retainAll(state.nodes().keySet());
     List<NodeRecord> there = state.nodes().values().stream().filter(NodeRecord::up).toList();
     CountDownLatch answers = new CountDownLatch(there.size());
@@ -49,7 +51,8 @@ final class NodePoller<R> {
     }
     var _ =
         answers.await(
-            (first ? FIRST_ROUND_TIMEOUT : ROUND_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
+            (first ? links.extend(FIRST_ROUND_TIMEOUT, there) : ROUND_TIMEOUT).toMillis(),
+            TimeUnit.MILLISECONDS);
     Map<String, LastReading<R>> heard = new HashMap<>();
     for (NodeRecord node : state.nodes().values()) {
       PolledNode polled = nodes.computeIfAbsent(node.id(), id -> new PolledNode());

@@ -81,7 +81,8 @@ public final class OverviewRoutes {
     if (last.length == 0 || System.nanoTime() - validUntilNanos >= 0) {
       ClusterState state = control.state();
       long asked = System.nanoTime();
-      ClusterSummary summary = new ClusterSummary(state, readings.ask(state), protections);
+      ClusterSummary summary =
+          new ClusterSummary(state, readings.ask(state, nodes.cluster().nodes()), protections);
       last =
           Json.bytes(
               summary.of(

@@ -119,7 +119,7 @@ public final class StatsRoutes {
             : Stream.of(asked.split(",", -1)).map(name -> serviceId(state, name)).toList();
     Map<String, LastReading<Report>> readings;
     synchronized (poller) {
-      readings = poller.ask(state);
+      readings = poller.ask(state, cluster.nodes());
     }
     Stats stats = new Stats(new ArrayList<>(), new TreeMap<>());
     for (TaskRecord task : state.tasks().values()) {

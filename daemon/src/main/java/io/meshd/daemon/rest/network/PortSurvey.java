@@ -156,7 +156,8 @@ public final class PortSurvey {
       return;
     }
     for (var answer :
-        NodeRequests.ask(ready(state), limit, node -> nodes.ask(node, on(node, requested)))) {
+        NodeRequests.ask(
+            ready(state), limit(state), node -> nodes.ask(node, on(node, requested)))) {
       String node = answer.target().hostname();
       if (answer.answer() == null) {
         LOG.info("node {} cannot check whether ports are free: {}", node, answer.failure());
@@ -217,13 +218,18 @@ public final class PortSurvey {
   /** Whether the Docker Engine of any node that answers in time is in a Docker Swarm. */
   boolean findsDockerSwarm(ClusterState state) throws InterruptedException {
     List<Port> gossip = List.of(SWARM_GOSSIP);
-    for (var answer : NodeRequests.ask(ready(state), limit, node -> nodes.ask(node, gossip))) {
+    for (var answer :
+        NodeRequests.ask(ready(state), limit(state), node -> nodes.ask(node, gossip))) {
       Map<String, String> found = answer.answer();
       if (found != null && found.values().stream().anyMatch(one -> one.startsWith(ENGINE))) {
         return true;
       }
     }
     return false;
+  }
+
+  private Duration limit(ClusterState state) {
+    return nodes.cluster().nodes().extend(limit, ready(state));
   }
 
   static List<NodeRecord> ready(ClusterState state) {

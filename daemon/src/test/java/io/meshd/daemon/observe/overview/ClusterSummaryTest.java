@@ -18,12 +18,14 @@ import io.meshd.api.Overviews.Path;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Overviews.Service;
 import io.meshd.api.TaskState;
+import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -211,20 +213,21 @@ class ClusterSummaryTest {
               }
               return reading(List.of(), List.of(), List.of());
             });
-    readings.ask(state);
+    NodeReader fastLinks = (_, _, _) -> InputStream.nullInputStream();
+    readings.ask(state, fastLinks);
     // Each round would take this long if it waited for the silent node.
     await()
         .until(
             () -> {
               long begun = System.nanoTime();
-              readings.ask(state);
+              readings.ask(state, fastLinks);
               return System.nanoTime() - begun < 2_000_000_000L;
             });
     // A busy machine's nodes may answer only in a later round.
     await()
         .untilAsserted(
             () -> {
-              Map<String, LastReading<Reading>> heard = readings.ask(state);
+              Map<String, LastReading<Reading>> heard = readings.ask(state, fastLinks);
               assertNull(requireNonNull(heard.get("n1")).silent());
               assertEquals("connection refused", requireNonNull(heard.get("n2")).silent());
               assertEquals("not responding", requireNonNull(heard.get("n3")).silent());
