@@ -157,6 +157,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is dropping overlay frames to or from other nodes: {{ $labels.reason }}"
+      - alert: MeshdLinkLossy
+        expr: avg_over_time(meshd_link_loss_ratio[15m]) > 0.01 and meshd_link_loss_ratio
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link from {{ $labels.instance }} to {{ $labels.peer }} loses {{ $value | humanizePercentage }} of its packets"
+          description: "TCP between these nodes is slow. `meshctl doctor` measures the link."
+      - alert: MeshdLinkSlow
+        expr: meshd_link_round_trip_seconds > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A round trip from {{ $labels.instance }} to {{ $labels.peer }} takes {{ $value | humanizeDuration }}"
+          description: "An upload or a download may fill a router's queue. `meshctl doctor` measures the link."
       - alert: MeshdFlowTableFull
         expr: increase(meshd_dropped_frames_total{reason="flow_table_full"}[5m]) > 0
         labels: {severity: warning}

@@ -22,6 +22,7 @@ public enum FindingCode implements ApiEnum {
   PATH_MTU_LOW("The path MTU to a node is less than a network needs"),
   UDP_OFFLOAD_BROKEN("Batches of UDP datagrams (GSO) do not reach a node intact"),
   PACKET_LOSS("Some packets to another node are lost"),
+  LINK_SLOW("The link to another node has a long round trip or little capacity"),
   LARGE_PACKETS_LOST("Small responses from another node arrive, but large ones do not"),
   FRAMES_DROPPED("Frames are dropped because of a node or network fault"),
   ADDRESS_MISSING("No interface has the node's address"),

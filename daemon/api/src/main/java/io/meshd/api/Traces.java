@@ -249,7 +249,7 @@ public final class Traces {
    * @param pathMtu largest IPv4 packet to the VTEP, in bytes; 0 without a VTEP, or when unknown
    * @param pathAnswers whether the VTEP answers probes on VXLAN's port; null without a VTEP, or
    *     from nodes of earlier versions
-   * @param pathLoss share of the last minute's probes that were lost, 0 to 1; null when unknown
+   * @param pathLoss share of the last 64 probes that were lost, 0 to 1; null when unknown
    * @param answered counter's name, when the switch itself answered the packet
    * @param dropped counter's name, when the packet was dropped
    * @param carrier who carries later frames, in words; null where meshd carries all
@@ -272,6 +272,7 @@ public final class Traces {
       @JsonProperty("PathMTU") int pathMtu,
       @JsonProperty("PathAnswers") @Nullable Boolean pathAnswers,
       @JsonProperty("PathLoss") @Nullable Double pathLoss,
+      @JsonProperty("PathRoundTripMicros") @Nullable Long pathRoundTripMicros,
       @JsonProperty("Datagram") String datagram,
       @JsonProperty("Answered") @Nullable String answered,
       @JsonProperty("Dropped") @Nullable String dropped,

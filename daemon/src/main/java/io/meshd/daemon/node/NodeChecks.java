@@ -46,6 +46,7 @@ import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.observe.doctor.peers.DataPortCheck;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck;
 import io.meshd.daemon.observe.doctor.peers.InterfaceCheck;
+import io.meshd.daemon.observe.doctor.peers.LinkCheck;
 import io.meshd.daemon.observe.doctor.peers.PathCheck;
 import io.meshd.daemon.observe.doctor.peers.UdpOffloadCheck;
 import io.meshd.daemon.observe.doctor.traffic.ConnectionCheck;
@@ -84,8 +85,12 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     NodeForwarding forwarding = node.forwarding();
     ClusterState state = role.state();
     ClusterState live = Objects.requireNonNullElse(forwarding.loop().served().get(), state);
-    var here = new ExaminedNode(role.identity().nodeId(), state, alone, role.identity().locked());
     Dataplane dataplane = forwarding.dataplane();
+    LinkCheck links =
+        LinkCheck.start(
+            new ExaminedNode(role.identity().nodeId(), state, alone, role.identity().locked()),
+            dataplane);
+    ExaminedNode here = links.here();
     List<PortStatus> ports = forwarding.ingress().ports();
     HostFirewall firewall = forwarding.plumbing().bridges().firewall();
     Engine engine = node.tasks().engine();
@@ -95,18 +100,19 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     int gossipPort = node.config().gossipPort();
     QuorumCheck quorum = new QuorumCheck(here, clocks, this::isLeaderless);
 
-    NodeDoctor doctor = new NodeDoctor(here.hostname());
+    NodeDoctor doctor = new NodeDoctor(here.hostname(), here.links());
+    doctor.add("link", links);
     doctor.add("vxlan", new PathCheck(here, dataplane, dataPort, clocks));
     doctor.add("vxlan", new UdpOffloadCheck(here, dataplane));
     doctor.add("vxlan", new DataPortCheck(dataPort));
-    doctor.add("gossip", new GossipCheck(here, dataplane, gossipPort, this::reach));
+    doctor.add("gossip", new GossipCheck(here, gossipPort, this::reach));
     doctor.add("control", new ControlCheck(here, clocks));
     doctor.add("quorum", quorum);
     if (role instanceof ManagerRole manager) {
       doctor.add("quorum", new ElectionsCheck(manager.strain()));
     }
     doctor.add("history", new HistoryCheck(role.historyConflict()));
-    doctor.add("bulk", new BulkCheck(here, dataplane, clocks));
+    doctor.add("bulk", new BulkCheck(here, links, clocks));
     doctor.add("address", new AddressCheck(here, dataplane));
     doctor.add("address", new InterfaceCheck(here, dataplane));
     doctor.add("certificate", new CertificateCheck(state, role.credentials().certificate()));

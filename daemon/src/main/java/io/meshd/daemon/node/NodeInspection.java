@@ -97,6 +97,7 @@ record NodeInspection(
         role.state(),
         role.proposer() != null,
         forwarding.ingress().ports(),
+        forwarding.dataplane().paths(),
         tasks.reconciler().status(),
         gossip(),
         role.log(),

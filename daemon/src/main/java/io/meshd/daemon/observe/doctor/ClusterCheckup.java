@@ -5,6 +5,7 @@ import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.network.forwarding.PolicyCompiler;
@@ -13,11 +14,13 @@ import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.firewall.RestrictedPortCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlFailure;
+import io.meshd.daemon.observe.doctor.peers.LinkFindings;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -61,6 +64,7 @@ final class ClusterCheckup {
   private final Clocks times;
   private final Question<NodeRecord, Checkup> examined;
   private final PortProbe ports;
+  private final RoundTrip links;
   private final Clock clock;
   private final Notes notes;
 
@@ -81,7 +85,9 @@ final class ClusterCheckup {
       Clocks times,
       Question<NodeRecord, Checkup> examined,
       PortProbe ports,
+      RoundTrip links,
       Clock clock) {
+    this.links = links;
     this.state = state;
     this.self = self;
     this.times = times;
@@ -116,7 +122,7 @@ final class ClusterCheckup {
     all.stream().filter(node -> node.id().equals(self)).forEach(this::checkRules);
     RestrictedPortCheck.removeExplained(reported);
     List<Finding> findings = new ArrayList<>(notes.findings());
-    findings.addAll(reported);
+    findings.addAll(LinkFindings.merge(reported, state.hostname(self)));
     findings.sort(Comparator.comparing(Finding::node)); // each node's in the order of its checks
     return new Checkup(answered, List.copyOf(findings));
   }
@@ -130,7 +136,9 @@ final class ClusterCheckup {
     List<NodeRecord> unready =
         all.stream().filter(node -> !isReady(node) && !node.id().equals(self)).toList();
     List<NodeRecord> asked = new ArrayList<>(all);
-    for (var answer : NodeRequests.ask(unready, UNREADY_LIMIT, this::readOnce)) {
+    for (var answer :
+        NodeRequests.ask(
+            unready, links.extend(UNREADY_LIMIT, ClusterClient.REQUEST_TRIPS), this::readOnce)) {
       if (answer.answer() == null) {
         addSilent(answer);
         asked.remove(answer.target());

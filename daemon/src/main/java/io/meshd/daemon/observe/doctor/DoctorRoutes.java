@@ -31,9 +31,11 @@ import io.meshd.daemon.observe.doctor.cluster.SubnetFindings;
 import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
+import io.meshd.daemon.observe.doctor.peers.LinkFindings;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Clock;
@@ -132,7 +134,9 @@ public final class DoctorRoutes {
     SelfExamination node = here.find().orElseThrow(this::inactive);
     List<Checkups.Finding> findings = node.examine(new SharedClocks(this::timeOf), alone);
     // The leader merges them later, after it has compared those of different nodes.
-    return new Checkup(List.of(hostname.get()), alone ? FindingGroups.merge(findings) : findings);
+    return new Checkup(
+        List.of(hostname.get()),
+        alone ? FindingGroups.merge(LinkFindings.merge(findings, hostname.get())) : findings);
   }
 
   private ApiException inactive() {
@@ -166,13 +170,15 @@ public final class DoctorRoutes {
       return;
     }
     String self = cluster.control().localStatus().nodeId();
+    RoundTrip links = cluster.nodes().slowest(state.nodes().values());
     Checkup examined =
         new ClusterCheckup(
                 state,
                 self,
                 this::timeOf,
                 node -> nodes.ask(node, Optional.empty(), EXAMINATION),
-                silent -> TcpProbe.accepting(silent, ControlCheck::portOf),
+                silent -> TcpProbe.accepting(silent, ControlCheck::portOf, links),
+                links,
                 clock)
             .run();
     List<Checkups.Finding> findings = new ArrayList<>(examined.findings());

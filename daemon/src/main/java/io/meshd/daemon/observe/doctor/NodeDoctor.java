@@ -5,6 +5,7 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,12 +17,15 @@ public final class NodeDoctor {
   private static final Duration LIMIT = Duration.ofMillis(8500);
 
   private final String hostname;
+  private final Duration limit;
   private final List<Named> checks = new ArrayList<>();
 
   private record Named(String name, Check check) {}
 
-  public NodeDoctor(String hostname) {
+  /** {@code links}: a check has at most two steps that wait for other nodes. */
+  public NodeDoctor(String hostname, RoundTrip links) {
     this.hostname = hostname;
+    limit = links.extend(links.extend(LIMIT, 4), 5);
   }
 
   /** {@code name}: one word, as {@link Finding} shows it. */
@@ -32,7 +36,7 @@ public final class NodeDoctor {
   /** Returns the findings of all checks. */
   public List<Finding> examine() throws InterruptedException {
     List<Finding> findings = new ArrayList<>();
-    for (var result : NodeRequests.ask(checks, LIMIT, this::run)) {
+    for (var result : NodeRequests.ask(checks, limit, this::run)) {
       Notes notes = result.answer();
       if (notes == null) {
         notes = new Notes(hostname, result.target().name());

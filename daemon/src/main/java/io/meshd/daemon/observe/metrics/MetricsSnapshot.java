@@ -6,6 +6,7 @@ import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
+import io.meshd.dataplane.PathMtu;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ public record MetricsSnapshot(
       ClusterState state,
       boolean leads,
       List<PortStatus> ports,
+      List<PathMtu> paths,
       PassStatus passes,
       Mesh.@Nullable Gossip gossip,
       @Nullable Log log,

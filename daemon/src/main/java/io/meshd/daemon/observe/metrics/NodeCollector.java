@@ -33,6 +33,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -85,6 +86,7 @@ final class NodeCollector implements MultiCollector {
         certificate(now.certificate());
         passes(now.passes());
         ports(now.ports());
+        links(ReportedLinks.of(now.state(), now.paths()));
         if (now.gossip() != null) {
           now.gossip().counters().forEach((name, value) -> counters.put("gossip." + name, value));
           gossip(now.gossip());
@@ -335,6 +337,22 @@ final class NodeCollector implements MultiCollector {
           ports.stream().filter(port -> port.wantsTasks() || !port.backends().isEmpty()).toList(),
           labels,
           port -> port.problem() == null ? 1 : 0);
+    }
+
+    private void links(List<ReportedLinks.Link> links) {
+      String bound = " Only for the %d worst links of this node.".formatted(ReportedLinks.MOST);
+      gauges(
+          "meshd_link_round_trip_seconds",
+          "Round-trip time to another node on the data path, in seconds." + bound,
+          links.stream().filter(link -> link.roundTripSeconds() != null).toList(),
+          link -> Labels.of("peer", link.peer()),
+          link -> Objects.requireNonNull(link.roundTripSeconds()));
+      gauges(
+          "meshd_link_loss_ratio",
+          "Share of the last 64 probes to another node that were lost in either direction." + bound,
+          links,
+          link -> Labels.of("peer", link.peer()),
+          ReportedLinks.Link::loss);
     }
 
     private void gossip(Mesh.Gossip gossip) {

@@ -18,6 +18,7 @@ import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.PathQuality;
 import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
@@ -193,6 +194,7 @@ public final class NodeTrace {
     String carrier = port == null ? null : carrier(step, port, other, viaVirtualIp, detached);
     UnderlayPath path =
         step.vteps().isEmpty() ? null : UnderlayPath.ask(dataplane, step.vteps().getFirst());
+    PathQuality quality = path == null ? PathQuality.UNKNOWN : path.quality();
     ProbeStep.Balanced balanced = step.balanced();
     Traces.Frame frame =
         new Traces.Frame(
@@ -212,7 +214,8 @@ public final class NodeTrace {
             step.vteps().stream().map(IpAddress::toString).toList(),
             path == null ? 0 : path.mtu(),
             path == null ? null : path.answers(),
-            path == null ? null : path.loss(),
+            quality.loss(),
+            quality.roundTrip() == null ? null : quality.roundTrip().toNanos() / 1000,
             Base64.getEncoder().encodeToString(step.datagram()),
             step.answer(),
             dropped,

@@ -7,13 +7,13 @@ import io.meshd.api.Traces.Frame;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.PathQuality;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Traces a packet over one network: the sender's switch, VXLAN, the receiver's, and back. */
 final class OverlayTrace {
-  /** Loss above this share is shown: two probes of a minute. A single lost probe means nothing. */
-  private static final double SHOWN_LOSS = 0.03;
 
   private static final String POLICY_DENIED = "dropped.policy_denied";
 
@@ -159,7 +159,7 @@ final class OverlayTrace {
                       vtep,
                       sent.encrypted() ? "encrypted with AES-256-GCM" : "in plaintext",
                       sent.pathMtu() == 0 ? "" : ", path MTU " + sent.pathMtu())
-              + loss(sent.pathLoss()));
+              + quality(sent));
     }
     if (Boolean.FALSE.equals(sent.pathAnswers())) {
       throw new TraceRun.Stop(
@@ -180,10 +180,12 @@ final class OverlayTrace {
     return frame.carrier() == null ? "" : "; later frames are forwarded " + frame.carrier();
   }
 
-  private static String loss(@Nullable Double share) {
-    return share == null || share < SHOWN_LOSS
-        ? ""
-        : ", %d %% probe loss in the last minute".formatted(Math.round(Math.ceil(share * 100)));
+  private static String quality(Frame sent) {
+    Long micros = sent.pathRoundTripMicros();
+    String figures =
+        new PathQuality(micros == null ? null : Duration.ofNanos(micros * 1000), sent.pathLoss())
+            .describe();
+    return figures.isEmpty() ? "" : ", " + figures;
   }
 
   private Arrival arrived(String nodeId, Frame frame, @Nullable String step, String later) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.trace;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathQuality;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The current state of the path to another VTEP, measured by the data plane's own probes.
  *
  * @param mtu bytes of the largest IP packet; 0 if unknown
- * @param loss share of the last minute's probes that were lost; null if unknown
  */
-record UnderlayPath(int mtu, boolean answers, @Nullable Double loss) {
+record UnderlayPath(int mtu, boolean answers, PathQuality quality) {
   /** Three probes, so that a lossy path does not count as silent. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -39,8 +39,8 @@ record UnderlayPath(int mtu, boolean answers, @Nullable Double loss) {
       Duration waited = Duration.ofNanos(System.nanoTime() - asked);
       Duration confirmed = path.confirmed();
       boolean answers = confirmed != null && confirmed.compareTo(waited) <= 0;
-      if (answers || waited.compareTo(TIMEOUT) > 0) {
-        return new UnderlayPath(path.mtu(), answers, path.quality().loss());
+      if (answers || waited.compareTo(dataplane.roundTrip(vtep).extend(TIMEOUT, 2)) > 0) {
+        return new UnderlayPath(path.mtu(), answers, path.quality());
       }
       Thread.sleep(POLL_MILLIS);
     }

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Clock;
@@ -51,6 +52,7 @@ class ClusterCheckupTest {
                 nodes.stream()
                     .filter(node -> accepting.contains(node.id()))
                     .collect(Collectors.toSet()),
+            RoundTrip.NONE,
             clock);
     return checkup.run().findings().stream().filter(f -> f.result().faulty()).toList();
   }
@@ -104,6 +106,7 @@ class ClusterCheckupTest {
                   return new Checkup(List.of(node.hostname()), List.of());
                 },
                 _ -> Set.of(),
+                RoundTrip.NONE,
                 clock)
             .run();
     assertEquals(40, all.nodes().size());

@@ -266,17 +266,17 @@ class TracerTest {
             + " between the nodes",
         trace.meaning());
     assertEquals(
-        "to host2 (192.0.2.2), in plaintext, path MTU 1500, 100 % probe loss in the last minute",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500, 100 % loss",
         trace.hops().getLast().text());
     sent = acrossTo("192.0.2.2", true, 0.041);
     trace = trace("t1", ipv4("t2"));
     assertEquals("node_silent", trace.reason(), "host2 is asked next");
     assertEquals(
-        "to host2 (192.0.2.2), in plaintext, path MTU 1500, 5 % probe loss in the last minute",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500, round trip 31 ms, 4 % loss",
         trace.hops().get(1).text());
-    sent = acrossTo("192.0.2.2", true, 0.016);
+    sent = acrossTo("192.0.2.2", true, 0);
     assertEquals(
-        "to host2 (192.0.2.2), in plaintext, path MTU 1500",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500, round trip 31 ms, 0 % loss",
         trace("t1", ipv4("t2")).hops().get(1).text());
   }
 
@@ -321,6 +321,7 @@ class TracerTest {
         1500,
         answers,
         loss,
+        answers ? 31_400L : null,
         "",
         null,
         null,

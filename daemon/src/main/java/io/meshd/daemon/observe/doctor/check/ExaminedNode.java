@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor.check;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -12,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param alone whether no other node is examined now; then this one asks all others
  * @param locked whether this node is a locked manager, which cannot ask other nodes
+ * @param links what time limits must allow for the links to the other nodes
  */
-public record ExaminedNode(String nodeId, ClusterState state, boolean alone, boolean locked) {
+public record ExaminedNode(
+    String nodeId, ClusterState state, boolean alone, boolean locked, RoundTrip links) {
 
   private static final int MOST_PEERS = 8;
   private static final int PEERS_IN_LARGE_CLUSTERS = 3;
@@ -25,6 +28,15 @@ public record ExaminedNode(String nodeId, ClusterState state, boolean alone, boo
 
   private static final Comparator<NodeRecord> BY_NAME =
       Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id);
+
+  /** On fast links. */
+  public ExaminedNode(String nodeId, ClusterState state, boolean alone, boolean locked) {
+    this(nodeId, state, alone, locked, RoundTrip.NONE);
+  }
+
+  public ExaminedNode over(RoundTrip measured) {
+    return new ExaminedNode(nodeId, state, alone, locked, measured);
+  }
 
   /** This node's record; null until it appears in this node's copy of the state. */
   public @Nullable NodeRecord self() {

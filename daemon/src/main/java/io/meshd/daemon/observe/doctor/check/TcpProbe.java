@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor.check;
 
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,7 +19,8 @@ import java.util.function.ToIntFunction;
  * however busy meshd is there. So this tells a slow node from a port that a firewall closes.
  */
 public final class TcpProbe {
-  static final int LIMIT_MILLIS = 2000;
+  private static final Duration LIMIT = Duration.ofSeconds(2);
+  private static final Duration MARGIN = Duration.ofMillis(500);
 
   private TcpProbe() {}
 
@@ -26,22 +28,26 @@ public final class TcpProbe {
    * @return true
    * @throws IOException when the port is closed or silent; the message says which
    */
-  public static boolean connect(String ip, int port) throws IOException {
+  public static boolean connect(String ip, int port, RoundTrip link) throws IOException {
+    Duration limit = link.extend(LIMIT, 1);
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(InetAddress.ofLiteral(ip), port), LIMIT_MILLIS);
+      socket.connect(
+          new InetSocketAddress(InetAddress.ofLiteral(ip), port), (int) limit.toMillis());
       return true;
     } catch (SocketTimeoutException e) {
-      throw new IOException("no response within 2 s", e);
+      throw new IOException("no response within " + limit.toSeconds() + " s", e);
     }
   }
 
   /** The nodes whose port accepts a connection; probes all concurrently. */
-  public static Set<NodeRecord> accepting(List<NodeRecord> nodes, ToIntFunction<NodeRecord> port)
+  public static Set<NodeRecord> accepting(
+      List<NodeRecord> nodes, ToIntFunction<NodeRecord> port, RoundTrip links)
       throws InterruptedException {
     Set<NodeRecord> accepting = new HashSet<>();
-    Duration limit = Duration.ofMillis(LIMIT_MILLIS + LIMIT_MILLIS / 4);
+    Duration limit = links.extend(LIMIT, 1).plus(MARGIN);
     for (var answer :
-        NodeRequests.ask(nodes, limit, node -> connect(node.address(), port.applyAsInt(node)))) {
+        NodeRequests.ask(
+            nodes, limit, node -> connect(node.address(), port.applyAsInt(node), links))) {
       if (answer.answer() != null) {
         accepting.add(answer.target());
       }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor.cluster;
 
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Clocks;
@@ -56,7 +57,11 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
     if (!isWorker()) {
       return !leaderless.getAsBoolean();
     }
-    return NodeRequests.ask(managers(), limit, node -> clocks.ask(node, padding)).stream()
+    return NodeRequests.ask(
+            managers(),
+            here.links().extend(limit, ClusterClient.REQUEST_TRIPS),
+            node -> clocks.ask(node, padding))
+        .stream()
         .flatMap(answer -> Stream.ofNullable(answer.answer()))
         .anyMatch(time -> !time.leaderless());
   }

@@ -14,6 +14,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import io.meshd.ipam.AddressSet;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -50,10 +51,14 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
     }
     NodeRecord next = peers.getFirst();
     List<String> published = published(here.state(), ports, next, here.self());
-    var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next.address(), port));
+    var answers =
+        NodeRequests.ask(
+            tcp(published),
+            here.links().extend(LIMIT, 2),
+            port -> connect(next.address(), port, here.links()));
     if (!answers.isEmpty()
         && answers.stream().allMatch(answer -> answer.answer() == null)
-        && TcpProbe.accepting(List.of(next), ControlCheck::portOf).isEmpty()) {
+        && TcpProbe.accepting(List.of(next), ControlCheck::portOf, here.links()).isEmpty()) {
       // ControlCheck reports the link.
       notes
           .about(next)
@@ -218,15 +223,17 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
    * Whether the port would accept a connection, or refuses it. Tries twice, because the port may
    * just pass from one task to another.
    */
-  static boolean connect(String address, int port) throws IOException, InterruptedException {
+  static boolean connect(String address, int port, RoundTrip link)
+      throws IOException, InterruptedException {
+    Duration limit = PROBE_LIMIT.plusNanos(link.allowance());
     try {
-      HalfOpenProbe.probe(null, address, port, PROBE_LIMIT);
+      HalfOpenProbe.probe(null, address, port, limit);
       return true;
     } catch (IOException e) {
       Thread.sleep(PAUSE_MILLIS);
     }
     try {
-      HalfOpenProbe.probe(null, address, port, PROBE_LIMIT);
+      HalfOpenProbe.probe(null, address, port, limit);
       return true;
     } catch (ConnectException e) {
       return false;

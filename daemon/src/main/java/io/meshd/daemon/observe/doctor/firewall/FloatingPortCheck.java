@@ -109,10 +109,12 @@ public record FloatingPortCheck(
     var failed =
         NodeRequests.ask(
                 targets,
-                LIMIT,
+                here.links().extend(LIMIT, 2),
                 target ->
                     FirewallCheck.connect(
-                        holds(node, target) ? target.address : node.address(), target.port))
+                        holds(node, target) ? target.address : node.address(),
+                        target.port,
+                        here.links()))
             .stream()
             .filter(
                 answer ->

@@ -42,7 +42,7 @@ public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost 
                 isIpv4(self.address()) && isLocal(self.address()) ? self.address() : null,
                 FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self, null)),
                 FirewallCheck.hostMode(here.state(), self));
-    new TaskPaths(host, tasks(), peer, own, LIMIT).examine(notes);
+    new TaskPaths(host, tasks(), peer, own, here.links().extend(LIMIT, 1)).examine(notes);
   }
 
   private List<TaskPaths.Task> tasks() {

@@ -1,67 +1,106 @@
 package io.meshd.daemon.observe.doctor.peers;
 
-import io.meshd.api.Checkups;
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that large responses arrive where small ones do: full-size segments, in batches that the
  * network cards split and join. They stall where large packets vanish without ICMP, and where an
- * offload corrupts them.
+ * offload corrupts them. They are also late on a slow or lossy link, which {@link LinkCheck}
+ * reports.
  */
-public record BulkCheck(ExaminedNode here, Dataplane dataplane, Clocks clocks) implements Check {
+public record BulkCheck(ExaminedNode here, LinkCheck links, Clocks clocks) implements Check {
+  /** A dozen full-size segments, for which the narrowest link has time. */
+  private static final int FEW_BYTES = 1 << 14;
+
   private static final int BYTES = 1 << 18;
   private static final Duration SHORT_LIMIT = Duration.ofSeconds(3);
   private static final Duration LIMIT = Duration.ofSeconds(4);
 
+  /** Those of TCP's slow start for both responses. */
+  private static final int TRIPS = 6;
+
+  private static final String OFFLOAD_FIX =
+      "disable NIC offloads one at a time (`ethtool -K DEVICE tso off gso off gro off tx off`)";
+
   @Override
-  public void run(Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws InterruptedException {
     List<NodeRecord> answering = new ArrayList<>();
-    for (var answer :
-        NodeRequests.ask(here.bulkPeers(), SHORT_LIMIT, node -> clocks.ask(node, 0))) {
+    Duration shortLimit = here.links().extend(SHORT_LIMIT, ClusterClient.REQUEST_TRIPS);
+    for (var answer : NodeRequests.ask(here.bulkPeers(), shortLimit, node -> clocks.ask(node, 0))) {
       if (answer.answer() != null) {
         answering.add(answer.target()); // ControlCheck reports the others
       }
     }
-    for (var answer : NodeRequests.ask(answering, LIMIT, node -> clocks.ask(node, BYTES))) {
-      Checkups.Time time = answer.answer();
-      if (time == null && GossipCheck.lostProbesTo(answer.target(), dataplane)) {
-        notes
-            .about(answer.target())
-            .warning(
-                FindingCode.PACKET_LOSS,
-                "a %d KiB response from %s did not arrive in time, and small probes were lost too"
-                    .formatted(BYTES >> 10, answer.target().hostname()),
-                GossipCheck.LOSS_FIX);
-      } else if (time == null || time.padding().length() != BYTES) {
-        notes
-            .about(answer.target())
-            .error(
-                FindingCode.LARGE_PACKETS_LOST,
-                "small responses from %s arrive, but a %d KiB response does not: %s"
-                    .formatted(
-                        answer.target().hostname(),
-                        BYTES >> 10,
-                        Objects.requireNonNullElse(answer.failure(), "the response is incomplete")),
-                "allow ICMP `fragmentation needed`, or use the same MTU on all links between"
-                    + " the nodes; if that does not help, disable NIC offloads one at a time"
-                    + " (`ethtool -K DEVICE tso off gso off gro off tx off`)");
+    Set<NodeRecord> passingFew = ConcurrentHashMap.newKeySet();
+    int received = 0;
+    for (var answer :
+        NodeRequests.ask(
+            answering, here.links().extend(LIMIT, TRIPS), node -> download(node, passingFew))) {
+      NodeRecord node = answer.target();
+      if (answer.answer() != null) {
+        received += answer.answer() ? 1 : 0;
+      } else if (!links.qualityOf(node).isBad()) {
+        report(node, passingFew.contains(node), answer.failure(), notes.about(node));
       }
     }
     if (notes.isEmpty()) {
-      notes.ok(
-          "received %d KiB from each node tested (%d)".formatted(BYTES >> 10, answering.size()));
+      notes.ok("received %d KiB from each node tested (%d)".formatted(BYTES >> 10, received));
+    }
+  }
+
+  /** Returns false without a request where the link is too slow for it. */
+  private boolean download(NodeRecord node, Set<NodeRecord> passingFew)
+      throws IOException, InterruptedException {
+    if (links.isSlow(node)) {
+      return false;
+    }
+    request(node, FEW_BYTES);
+    passingFew.add(node);
+    request(node, BYTES);
+    return true;
+  }
+
+  private void request(NodeRecord node, int bytes) throws IOException, InterruptedException {
+    if (clocks.ask(node, bytes).padding().length() != bytes) {
+      throw new IOException("the response is incomplete");
+    }
+  }
+
+  private void report(NodeRecord node, boolean passesFew, @Nullable String failure, Notes notes)
+      throws InterruptedException {
+    if (passesFew) {
+      notes.warning(
+          FindingCode.LINK_SLOW,
+          "the link between %s and %s is slow: %d KiB arrive, but %d KiB do not (%s); %s"
+              .formatted(
+                  here.hostname(),
+                  node.hostname(),
+                  FEW_BYTES >> 10,
+                  BYTES >> 10,
+                  failure,
+                  links.qualityOf(node).describe()),
+          "check that link's rate and load; if it is fast and idle, " + OFFLOAD_FIX);
+    } else {
+      notes.error(
+          FindingCode.LARGE_PACKETS_LOST,
+          "small responses from %s arrive, but a %d KiB response does not: %s"
+              .formatted(node.hostname(), FEW_BYTES >> 10, failure),
+          "allow ICMP `fragmentation needed`, or use the same MTU on all links between the nodes; if that does not help, "
+              + OFFLOAD_FIX);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor.peers;
 
 import io.meshd.api.Checkups;
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Clocks;
@@ -10,6 +11,7 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,7 +31,7 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
   public void run(Notes notes) throws InterruptedException {
     NodeRecord self = here.self();
     String own = self == null ? "" : self.address();
-    if (judge(here.locked(), here.peers(), clocks, own, notes)) {
+    if (judge(here.locked(), here.peers(), clocks, own, here.links(), notes)) {
       notes.ok("%s respond over mTLS (%d)".formatted(here.peersText(), here.peers().size()));
     }
   }
@@ -42,7 +44,12 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
    * @return whether all have answered
    */
   static boolean judge(
-      boolean locked, List<NodeRecord> peers, Clocks clocks, String own, Notes notes)
+      boolean locked,
+      List<NodeRecord> peers,
+      Clocks clocks,
+      String own,
+      RoundTrip links,
+      Notes notes)
       throws InterruptedException {
     if (locked) {
       notes.error(
@@ -53,7 +60,9 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
     }
     Map<NodeRecord, NodeRequests.Answer<?, ?>> silent = new LinkedHashMap<>();
     List<NodeRecord> late = new ArrayList<>();
-    for (var answer : NodeRequests.ask(peers, LIMIT, node -> clocks.ask(node, 0))) {
+    for (var answer :
+        NodeRequests.ask(
+            peers, links.extend(LIMIT, ClusterClient.REQUEST_TRIPS), node -> clocks.ask(node, 0))) {
       NodeRecord node = answer.target();
       Checkups.Time time = answer.answer();
       if (time == null) {
@@ -71,7 +80,7 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
                 + time.seen());
       }
     }
-    Set<NodeRecord> slow = TcpProbe.accepting(late, ControlCheck::portOf);
+    Set<NodeRecord> slow = TcpProbe.accepting(late, ControlCheck::portOf, links);
     silent.forEach(
         (node, failed) -> {
           ControlFailure cause = ControlFailure.of(failed, slow.contains(node));
@@ -89,15 +98,16 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
    * The nodes that accept connections on :2377 and do not answer in time, because meshd there is
    * too busy or hangs.
    */
-  static Set<NodeRecord> unresponsive(List<NodeRecord> nodes, Clocks clocks, Duration limit)
+  static Set<NodeRecord> unresponsive(
+      List<NodeRecord> nodes, Clocks clocks, Duration limit, RoundTrip links)
       throws InterruptedException {
     Set<NodeRecord> waiting = ConcurrentHashMap.newKeySet();
     var _ =
         NodeRequests.ask(
             nodes,
-            limit,
+            links.extend(limit, ClusterClient.REQUEST_TRIPS),
             node -> {
-              if (TcpProbe.connect(node.address(), portOf(node))) {
+              if (TcpProbe.connect(node.address(), portOf(node), links)) {
                 waiting.add(node);
               }
               Checkups.Time time = clocks.ask(node, 0);

@@ -8,13 +8,12 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck.Reached;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,16 +24,12 @@ import java.util.concurrent.ExecutionException;
  * Checks gossip's port: other nodes must answer a packet over UDP and a stream over TCP. Where a
  * packet was lost, a series of pings tells a lossy link from a blocked port.
  */
-public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort, Members members)
-    implements Check {
+public record GossipCheck(ExaminedNode here, int gossipPort, Members members) implements Check {
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration LIMIT = Duration.ofMillis(5500);
   private static final int SERIES = 20;
   private static final int RETRIES = 2;
   private static final Duration SPACING = Duration.ofMillis(20);
-
-  static final String LOSS_FIX =
-      "look for errors and congestion on the link between the two nodes (`ip -s link`, `mtr`)";
 
   @Override
   public void run(Notes notes) throws InterruptedException {
@@ -45,32 +40,31 @@ public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort
     Map<NodeRecord, List<Reached>> results = new ConcurrentHashMap<>();
     NodeRequests.Question<NodeRecord, List<Reached>> series =
         node -> reach(node, results.computeIfAbsent(node, _ -> new CopyOnWriteArrayList<>()));
-    for (var answer : NodeRequests.ask(here.peers(), LIMIT, series)) {
+    for (var answer : NodeRequests.ask(here.peers(), here.links().extend(LIMIT, 4), series)) {
       List<Reached> pings = List.copyOf(results.getOrDefault(answer.target(), List.of()));
       Reached reach =
           new Reached(pings.stream().anyMatch(Reached::udp), pings.stream().anyMatch(Reached::tcp));
       if (reach.udp() && reach.tcp()) {
         answering++;
-        judgeLoss(answer.target(), pings, notes.of("loss"));
       } else {
         failed.put(answer.target(), reach);
       }
     }
-    judgeFailures(failed, port, notes);
+    judgeFailures(failed, port, here.links(), notes);
     if (notes.isEmpty()) {
       notes.ok("UDP and TCP %d of %s respond (%d)".formatted(port, here.peersText(), answering));
     }
   }
 
   /** A node whose kernel accepts the connection is busy, and not behind a firewall. */
-  static void judgeFailures(Map<NodeRecord, Reached> failed, int port, Notes notes)
+  static void judgeFailures(Map<NodeRecord, Reached> failed, int port, RoundTrip links, Notes notes)
       throws InterruptedException {
     List<NodeRecord> withoutStream =
         failed.entrySet().stream()
             .filter(entry -> !entry.getValue().tcp())
             .map(Map.Entry::getKey)
             .toList();
-    Set<NodeRecord> slow = TcpProbe.accepting(withoutStream, _ -> port);
+    Set<NodeRecord> slow = TcpProbe.accepting(withoutStream, _ -> port, links);
     failed.forEach(
         (node, reach) -> {
           String label = ExaminedNode.label(node);
@@ -104,29 +98,18 @@ public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort
     return "allow UDP and TCP %d in both directions between the nodes".formatted(port);
   }
 
-  /** A packet counts as lost only if the stream beside it worked: a busy node delays both. */
-  private static void judgeLoss(NodeRecord node, List<Reached> pings, Notes notes) {
-    long lost = pings.stream().filter(ping -> ping.tcp() && !ping.udp()).count();
-    if (lost > 1) {
-      notes
-          .about(node)
-          .warning(
-              FindingCode.PACKET_LOSS,
-              "%d of %d UDP pings to %s were lost"
-                  .formatted(lost, pings.size(), ExaminedNode.label(node)),
-              LOSS_FIX);
-    }
-  }
-
   /** Adds each result to {@code pings} as it arrives, and returns that list. */
   private List<Reached> reach(NodeRecord node, List<Reached> pings)
       throws IOException, InterruptedException {
     ping(node, 1, pings);
     Reached first = pings.getFirst();
-    if ((first.tcp() && !first.udp()) || lostProbesTo(node, dataplane)) {
+    if (first.tcp() && !first.udp()) {
       ping(node, SERIES, pings);
     } else if (!first.tcp()) {
-      ping(node, RETRIES, pings); // the streams of a series would overload a busy node
+      ping(
+          node,
+          here.links().lossy() ? SERIES : RETRIES,
+          pings); // the streams of a series would overload a busy node
     }
     return pings;
   }
@@ -137,7 +120,10 @@ public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort
     long began = System.nanoTime();
     for (int i = 0; i < count; i++) {
       Thread.sleep(SPACING.multipliedBy(i).minusNanos(System.nanoTime() - began));
-      sent[i] = members.reach(node.id(), ANSWER).thenAccept(results::add);
+      sent[i] =
+          members
+              .reach(node.id(), ANSWER.plusNanos(2 * here.links().allowance()))
+              .thenAccept(results::add);
     }
     try {
       CompletableFuture.allOf(sent).get();
@@ -152,11 +138,4 @@ public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort
   }
 
   public record Reached(boolean udp, boolean tcp) {}
-
-  /** Whether some of the data plane's last probes to the node were lost. */
-  static boolean lostProbesTo(NodeRecord node, Dataplane dataplane) {
-    return dataplane.paths().stream()
-        .filter(path -> path.vtep().toString().equals(node.vtep()))
-        .anyMatch(path -> Objects.requireNonNullElse(path.quality().loss(), 0.0) > 0);
-  }
 }

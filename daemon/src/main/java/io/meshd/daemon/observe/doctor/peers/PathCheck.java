@@ -43,20 +43,21 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
     Need need = Need.of(here.state(), dataplane);
     long asked = System.nanoTime();
     dataplane.confirmPaths();
-    Map<String, PathMtu> early = confirmed(need, asked, SILENCE);
+    Map<String, PathMtu> early = confirmed(need, asked, here.links().extend(SILENCE, 1));
     List<NodeRecord> silent =
         here.others().stream()
             .filter(node -> isSilent(early.get(node.vtep()), since(asked)))
             .toList();
-    Set<NodeRecord> unresponsive = ControlCheck.unresponsive(silent, clocks, ANSWER);
-    Map<String, PathMtu> paths = confirmed(need, asked, TIMEOUT);
+    Set<NodeRecord> unresponsive = ControlCheck.unresponsive(silent, clocks, ANSWER, here.links());
+    Map<String, PathMtu> paths = confirmed(need, asked, here.links().extend(TIMEOUT, 4));
+    Duration waited = since(asked);
     List<String> unasked = new ArrayList<>();
     Map<Integer, List<String>> carried = new TreeMap<>();
     for (NodeRecord node : here.others()) {
       PathMtu path = paths.get(node.vtep());
       if (path == null) {
         unasked.add(node.hostname());
-      } else if ((path.mtu() == 0 || stale(path)) && unresponsive.contains(node)) {
+      } else if ((path.mtu() == 0 || stale(path, waited)) && unresponsive.contains(node)) {
         notes
             .about(node)
             .warning(
@@ -65,7 +66,7 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
                         + " requests either")
                     .formatted(node.hostname(), dataPort, node.vtep()),
                 ExaminedNode.SLOW_FIX);
-      } else if (path.mtu() == 0 || stale(path)) {
+      } else if (path.mtu() == 0 || stale(path, waited)) {
         notes
             .about(node)
             .error(
@@ -159,7 +160,7 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
   }
 
   /** Whether the probes of this check got no answer. */
-  private static boolean stale(PathMtu path) {
-    return !isConfirmed(path, TIMEOUT.plusSeconds(1));
+  private static boolean stale(PathMtu path, Duration waited) {
+    return !isConfirmed(path, waited.plusSeconds(1));
   }
 }

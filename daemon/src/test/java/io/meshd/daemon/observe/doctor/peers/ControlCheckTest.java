@@ -16,6 +16,7 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -65,7 +66,8 @@ class ControlCheckTest {
         (_, _) -> {
           throw new BusyNodeException("no answer");
         };
-    assertFalse(ControlCheck.judge(false, List.of(node), silent, "192.0.2.1", notes));
+    assertFalse(
+        ControlCheck.judge(false, List.of(node), silent, "192.0.2.1", RoundTrip.NONE, notes));
     return notes.findings().getFirst();
   }
 
@@ -96,7 +98,7 @@ class ControlCheckTest {
         (_, _) -> {
           throw new IOException("no answer");
         };
-    assertFalse(ControlCheck.judge(true, nodes(2), silent, "192.0.2.1", notes));
+    assertFalse(ControlCheck.judge(true, nodes(2), silent, "192.0.2.1", RoundTrip.NONE, notes));
     assertEquals(
         List.of("run `meshctl swarm unlock` on this node"),
         notes.findings().stream().map(Finding::mend).toList());
@@ -115,13 +117,18 @@ class ControlCheckTest {
       // On a busy machine a connection to it may take longer.
       await()
           .until(
-              () -> ControlCheck.unresponsive(List.of(node), hangs, Duration.ofSeconds(5)),
+              () ->
+                  ControlCheck.unresponsive(
+                      List.of(node), hangs, Duration.ofSeconds(5), RoundTrip.NONE),
               Set.of(node)::equals);
       Clocks answers = (_, _) -> new Checkups.Time(0, "", "", false);
       assertEquals(
-          Set.of(), ControlCheck.unresponsive(List.of(node), answers, Duration.ofMinutes(1)));
+          Set.of(),
+          ControlCheck.unresponsive(List.of(node), answers, Duration.ofMinutes(1), RoundTrip.NONE));
     }
-    assertEquals(Set.of(), ControlCheck.unresponsive(List.of(node), hangs, Duration.ofSeconds(1)));
+    assertEquals(
+        Set.of(),
+        ControlCheck.unresponsive(List.of(node), hangs, Duration.ofSeconds(1), RoundTrip.NONE));
   }
 
   @Test

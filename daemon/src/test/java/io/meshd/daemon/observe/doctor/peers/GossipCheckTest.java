@@ -8,6 +8,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck.Reached;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Map;
@@ -30,7 +31,8 @@ class GossipCheckTest {
 
   private static Finding finding(Reached reach, int port) throws InterruptedException {
     Notes notes = new Notes("n1", "gossip");
-    GossipCheck.judgeFailures(Map.of(ControlCheckTest.onLoopback(port), reach), port, notes);
+    GossipCheck.judgeFailures(
+        Map.of(ControlCheckTest.onLoopback(port), reach), port, RoundTrip.NONE, notes);
     return notes.findings().getFirst();
   }
 }

@@ -1,0 +1,162 @@
+package io.meshd.daemon.observe.doctor.peers;
+
+import io.meshd.api.FindingCode;
+import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.PathMeasurement;
+import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathQuality;
+import io.meshd.dataplane.sys.thread.RoundTrip;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Measures the round trip and the loss of the links to other nodes, on the data path. It starts
+ * before the other checks, whose time limits follow the round trips, so that none of them takes a
+ * slow link for a firewall or a busy node.
+ */
+public final class LinkCheck implements Check {
+  /** Both bound the probes, which must not fill a narrow uplink themselves. */
+  private static final int MOST_NODES = 8;
+
+  private static final int PROBES_PER_BATCH = 64;
+  private static final int MOST_PROBES_TO_A_NODE = 20;
+
+  /** How long the other checks wait for the first responses. */
+  private static final Duration FIRST_RESPONSES = Duration.ofSeconds(3);
+
+  /** Lost rounds of probes after which they do not wait for a node. */
+  private static final int SILENT_ROUNDS = 3;
+
+  private static final Duration LIMIT = Duration.ofSeconds(6);
+  private static final String FIX =
+      "look for congestion and errors on that link (`ip -s link`, `mtr`); an upload that fills a router's queue can cause both delay and loss";
+
+  private final ExaminedNode here;
+  private final Dataplane dataplane;
+  private final Map<NodeRecord, PathMeasurement> measurements;
+  private final long deadline;
+
+  private LinkCheck(
+      ExaminedNode here, Dataplane dataplane, Map<NodeRecord, PathMeasurement> measurements) {
+    this.here = here;
+    this.dataplane = dataplane;
+    this.measurements = measurements;
+    deadline = System.nanoTime() + here.links().extend(LIMIT, 4).toNanos();
+  }
+
+  /** Starts the measurements, and returns when the round trips are known. */
+  public static LinkCheck start(ExaminedNode here, Dataplane dataplane)
+      throws InterruptedException {
+    List<NodeRecord> nodes = choose(here, dataplane.paths());
+    int batch = Math.min(MOST_PROBES_TO_A_NODE, PROBES_PER_BATCH / Math.max(1, nodes.size()));
+    Map<NodeRecord, PathMeasurement> measurements = new LinkedHashMap<>();
+    for (NodeRecord node : nodes) {
+      PathMeasurement measurement = dataplane.measurePath(vtep(node), batch);
+      if (measurement != null) {
+        measurements.put(node, measurement);
+      }
+    }
+    long end = System.nanoTime() + FIRST_RESPONSES.toNanos();
+    Set<IpAddress> silent = dataplane.silentPaths(SILENT_ROUNDS);
+    for (var each : measurements.entrySet()) {
+      if (!silent.contains(vtep(each.getKey()))) {
+        var _ = await(each.getValue().responded(), end, false);
+      }
+    }
+    RoundTrip slowest =
+        here.others().stream()
+            .map(node -> dataplane.roundTrip(vtep(node)))
+            .reduce(RoundTrip.NONE, RoundTrip::max);
+    return new LinkCheck(here.over(slowest), dataplane, measurements);
+  }
+
+  /** The nodes whose links have looked bad lately, and then those that the other checks ask. */
+  private static List<NodeRecord> choose(ExaminedNode here, List<PathMtu> paths) {
+    Set<IpAddress> bad =
+        paths.stream()
+            .filter(path -> path.quality().isBad())
+            .map(PathMtu::vtep)
+            .collect(Collectors.toSet());
+    return Stream.concat(
+            here.others().stream().filter(node -> bad.contains(vtep(node))), here.peers().stream())
+        .distinct()
+        .limit(MOST_NODES)
+        .toList();
+  }
+
+  private static IpAddress vtep(NodeRecord node) {
+    return IpAddress.parse(node.vtep());
+  }
+
+  private static <T> T await(Future<T> future, long end, T otherwise) throws InterruptedException {
+    try {
+      return future.get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException _) {
+      return otherwise;
+    }
+  }
+
+  /** This node with the round trips of its links, for the other checks. */
+  public ExaminedNode here() {
+    return here;
+  }
+
+  /** Whether the first responses have shown a slow link. */
+  boolean isSlow(NodeRecord node) {
+    return dataplane.roundTrip(vtep(node)).time().compareTo(PathQuality.SLOW) >= 0;
+  }
+
+  /** Waits for the measurement of a link; unknown if it was not measured, or is silent. */
+  PathQuality qualityOf(NodeRecord node) throws InterruptedException {
+    PathMeasurement measurement = measurements.get(node);
+    return measurement == null
+        ? PathQuality.UNKNOWN
+        : await(measurement.result(), deadline, PathQuality.UNKNOWN);
+  }
+
+  @Override
+  public void run(Notes notes) throws InterruptedException {
+    List<Duration> good = new ArrayList<>();
+    for (NodeRecord node : measurements.keySet()) {
+      PathQuality quality = qualityOf(node);
+      String link = "the link between %s and %s".formatted(here.hostname(), node.hostname());
+      if (quality.isLossy()) {
+        String fault = quality.isSlow() ? " is slow and loses packets: " : " loses packets: ";
+        notes
+            .of("loss")
+            .about(node)
+            .warning(FindingCode.PACKET_LOSS, link + fault + quality.describe(), FIX);
+      } else if (quality.isSlow()) {
+        notes
+            .about(node)
+            .warning(FindingCode.LINK_SLOW, link + " is slow: " + quality.describe(), FIX);
+      } else if (quality.roundTrip() != null) { // PathCheck reports a silent node
+        good.add(quality.roundTrip());
+      }
+    }
+    if (!good.isEmpty()) {
+      notes.ok(
+          "%d of the %d links tested are good; the longest has a %s"
+              .formatted(
+                  good.size(),
+                  measurements.size(),
+                  new PathQuality(Collections.max(good), null).describe()));
+    }
+  }
+}
