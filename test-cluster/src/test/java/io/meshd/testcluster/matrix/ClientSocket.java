@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,6 +16,9 @@ import java.util.regex.Pattern;
 final class ClientSocket implements Closeable {
   /** A request that takes longer has failed. */
   static final int LIMIT_MILLIS = 4000;
+
+  /** Added to that limit while a link is slow. Such faults run in the long tier, one at a time. */
+  static final AtomicInteger PATIENCE_MILLIS = new AtomicInteger();
 
   private static final Pattern HEAD =
       Pattern.compile("(?is)HTTP/1.1 (\\d+).*?content-length: (\\d+).*?\r\n\r\n");
@@ -29,8 +33,11 @@ final class ClientSocket implements Closeable {
 
   ClientSocket(String source, String address, int port) throws IOException {
     socket.bind(new InetSocketAddress(InetAddress.ofLiteral(source), 0));
-    socket.setSoTimeout(LIMIT_MILLIS);
-    socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), LIMIT_MILLIS);
+    socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), limitMillis());
+  }
+
+  private static int limitMillis() {
+    return LIMIT_MILLIS + PATIENCE_MILLIS.get();
   }
 
   static void getOnce(String address, int port, String path) throws IOException {
@@ -41,6 +48,7 @@ final class ClientSocket implements Closeable {
 
   /** Returns the body of a 200. After a timeout, the next call waits for the same response. */
   String get(String path) throws IOException {
+    socket.setSoTimeout(limitMillis());
     if (!waiting) {
       received.setLength(0);
       socket

@@ -22,6 +22,7 @@ import static io.meshd.testcluster.matrix.NodeFault.disk;
 import static io.meshd.testcluster.matrix.NodeFault.engineHung;
 import static io.meshd.testcluster.matrix.NodeFault.frozen;
 import static io.meshd.testcluster.matrix.NodeFault.killed;
+import static io.meshd.testcluster.matrix.NodeFault.link;
 import static io.meshd.testcluster.matrix.NodeFault.locked;
 import static io.meshd.testcluster.matrix.NodeFault.logBlocked;
 import static io.meshd.testcluster.matrix.NodeFault.loss;
@@ -193,8 +194,14 @@ final class FailureTable {
             .doctor(silent)
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
         new Row("loss", loss(10), PAST_DOWN, LEADER, EBPF_WORKER)
-            .doctor(new Diagnosis(" loss: ", "loss|bulk", "MTU"))
-            .except(RETRANSMISSIONS));
+            .doctor(new Diagnosis(" loss: ", "loss", "MTU"))
+            .except(RETRANSMISSIONS),
+        new Row("slow-link", link("rtt=2000"), PAST_GRACE, WORKER, EBPF_WORKER)
+            .getsNewRules()
+            .doctor(new Diagnosis(" link: .*round trip 20\\d\\d ms, 0 % loss", "link", "MTU")),
+        new Row("lossy-link", link("rtt=100 jitter=10 loss=5"), PAST_GRACE, WORKER, EBPF_WORKER)
+            .getsNewRules()
+            .doctor(new Diagnosis(" loss: .*round trip 1\\d\\d ms, \\d+ % loss", "loss", "MTU")));
   }
 
   private static List<Row> floatingAddresses() {

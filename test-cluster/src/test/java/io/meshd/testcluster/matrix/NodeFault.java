@@ -141,6 +141,18 @@ interface NodeFault {
     return between(MatrixCluster.ADDRESSES, "numgen random mod 100 < " + percent + " drop");
   }
 
+  /** Takes the settings of {@code test-cluster/link}. Clients wait as long as browsers do. */
+  static NodeFault link(String settings) {
+    return (nodes, sick) -> {
+      ClientSocket.PATIENCE_MILLIS.set(26_000);
+      nodes.cluster().link(sick, settings);
+      return () -> {
+        nodes.cluster().link(sick, "");
+        ClientSocket.PATIENCE_MILLIS.set(0);
+      };
+    };
+  }
+
   private static NodeFault between(String peers, String rule) {
     return drop("ip saddr " + peers + " " + rule, "ip daddr " + peers + " " + rule);
   }

@@ -100,7 +100,7 @@ final class SequenceModel {
       return false;
     } else if (row.name.matches("locked|corrupt-raft-log")) {
       return nodesAreSound() && isManager(node) && managers.size() == 3;
-    } else if (row.name.startsWith("corrupt-")) {
+    } else if (row.name.matches("corrupt-.*|.*-link")) {
       return !isManager(node);
     }
     return !(row.linkToLeader || row.name.matches(EXCLUSIVE)) || nodesAreSound();
