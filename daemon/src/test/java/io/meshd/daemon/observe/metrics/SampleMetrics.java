@@ -7,6 +7,9 @@ import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
+import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathQuality;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
@@ -15,9 +18,11 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapsho
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Every metric with at least one value, so that the reference page can name its labels. */
@@ -45,11 +50,14 @@ public final class SampleMetrics {
     cluster.done(TestCluster.createNetwork("net", "net"));
     cluster.done(TestCluster.createService("s", TestCluster.spec("web", 1)));
     PortStatus.Usage usage = new PortStatus.Usage(0, 0, 0, 0);
+    IpAddress vtep =
+        IpAddress.parse(Objects.requireNonNull(cluster.state().nodes().get("n2")).vtep());
     return new MetricsSnapshot.Node(
         "n1",
         cluster.state(),
         true,
         List.of(new PortStatus("80/tcp", "web", usage, List.of(), true, true, null)),
+        List.of(new PathMtu(vtep, 1500, null, new PathQuality(Duration.ofMillis(1), 0.0), false)),
         new PassStatus(1, 0, 1, 1),
         Json.MAPPER.readValue(GOSSIP, Mesh.Gossip.class),
         new MetricsSnapshot.Log(
