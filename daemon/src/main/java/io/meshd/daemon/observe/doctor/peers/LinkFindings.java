@@ -70,14 +70,13 @@ public final class LinkFindings {
     String names = String.join(", ", others.subList(0, Math.min(MOST_NAMES, others.size())));
     String more =
         others.size() > MOST_NAMES ? " and %d more".formatted(others.size() - MOST_NAMES) : "";
-    return new Finding(
+    return Finding.of(
         shown.node(),
         shown.check(),
         shown.result(),
-        shown.code(),
+        shown.is(FindingCode.PACKET_LOSS) ? FindingCode.PACKET_LOSS : FindingCode.LINK_SLOW,
         Finding.subjectOf(hub),
         shown.ports(),
-        1,
         others.isEmpty()
             ? shown.text()
             : "%s; this also affects traffic between %s and %s%s"
