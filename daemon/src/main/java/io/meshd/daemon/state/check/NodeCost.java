@@ -153,7 +153,7 @@ final class NodeCost {
               ? 0
               : Math.min(1, ServiceSpecs.networks(spec).size() + published);
       long each =
-          1
+          1L
               + (Boolean.TRUE.equals(balancing.preferLocal()) ? 1 : 0)
               + (balancing.preferSame() != null ? 1 : 0);
       add(spec, Unit.AFFINITY_TABLE, (vips + published) * each);
