@@ -3,6 +3,7 @@ package io.meshd.dataplane.underlay;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathQuality;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.Underlay;
 import io.meshd.dataplane.switching.LoopCounters;
@@ -221,6 +222,11 @@ public final class PathProber {
             .sorted(Comparator.comparingInt(path -> path.vtep))
             .toArray(Path[]::new);
     paths = renewed;
+    for (Path path : old) {
+      if (path.series != null && !path.equals(find(renewed, path.vtep))) {
+        path.series.end(PathQuality.UNKNOWN);
+      }
+    }
     if (!Arrays.equals(old, renewed)) {
       publish();
       tick(now);
@@ -316,8 +322,8 @@ public final class PathProber {
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      boolean waits = path.search.waits() || path.checks.waits() || path.series != null;
-      long due = waits ? now + WAITING_TICK : path.search.next();
+      boolean waits = path.search.waits() || path.checks.waits();
+      long due = path.series != null ? now : waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
     return soonest;

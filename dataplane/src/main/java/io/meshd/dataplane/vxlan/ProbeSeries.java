@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
  * look like a slow path. Has no clock and no socket. Not thread-safe.
  */
 public final class ProbeSeries {
-  /** Just below the tick of the loops' timer. */
-  private static final long INTERVAL = 90_000_000L;
+  /** Half a tick of the loops' timer, so that a late tick does not cost the next one its batch. */
+  private static final long INTERVAL = 50_000_000L;
 
   private static final int FIRST_BATCHES = 10;
   private static final int ALL_BATCHES = 30;
@@ -85,9 +85,14 @@ public final class ProbeSeries {
       wantedBatches = ALL_BATCHES;
       return true;
     }
+    end(quality);
+    return false;
+  }
+
+  /** Ends the series with this result. */
+  public void end(PathQuality quality) {
     measurement.responded().complete(answers > 0);
     measurement.result().complete(quality);
-    return false;
   }
 
   /**

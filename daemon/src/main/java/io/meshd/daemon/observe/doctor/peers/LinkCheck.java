@@ -43,7 +43,7 @@ public final class LinkCheck implements Check {
   /** Lost rounds of probes after which they do not wait for a node. */
   private static final int SILENT_ROUNDS = 3;
 
-  private static final Duration LIMIT = Duration.ofSeconds(6);
+  private static final Duration LIMIT = Duration.ofSeconds(8);
   private static final String FIX =
       "look for congestion and errors on that link (`ip -s link`, `mtr`); an upload that fills a router's queue can cause both delay and loss";
 
@@ -133,7 +133,8 @@ public final class LinkCheck implements Check {
   @Override
   public void run(Notes notes) throws InterruptedException {
     List<Duration> good = new ArrayList<>();
-    for (NodeRecord node : measurements.keySet()) {
+    for (var each : measurements.entrySet()) {
+      NodeRecord node = each.getKey();
       PathQuality quality = qualityOf(node);
       String link = "the link between %s and %s".formatted(here.hostname(), node.hostname());
       if (quality.isLossy()) {
@@ -146,6 +147,13 @@ public final class LinkCheck implements Check {
         notes
             .about(node)
             .warning(FindingCode.LINK_SLOW, link + " is slow: " + quality.describe(), FIX);
+      } else if (!each.getValue().result().isDone()) {
+        notes
+            .about(node)
+            .warning(
+                FindingCode.CHECK_FAILED,
+                link + " could not be measured in time",
+                "run `meshctl doctor` again");
       } else if (quality.roundTrip() != null) { // PathCheck reports a silent node
         good.add(quality.roundTrip());
       }
