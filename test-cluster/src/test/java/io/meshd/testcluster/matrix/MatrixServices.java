@@ -104,8 +104,9 @@ final class MatrixServices {
   /** Closes a port of web with an allow-list, and waits until the node enforces that. */
   void closeSecondPort(String node) {
     String request =
-        "curl -s -m 2 -o /dev/null -w %%{http_code} http://%s:%d/ || true"
-            .formatted(Cluster.address(node), SECOND_PORT);
+        "curl -s -m %d -o /dev/null -w %%{http_code} http://%s:%d/ || true"
+            .formatted(
+                2 + ClientSocket.PATIENCE_MILLIS.get() / 2000, Cluster.address(node), SECOND_PORT);
     poll("the open port").until(() -> nodes.cluster().sh("client", request).contains("200"));
     // Without a list of its own, the first port would make the doctor warn of a bypass.
     run(
