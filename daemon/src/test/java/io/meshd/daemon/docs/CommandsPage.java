@@ -4,6 +4,7 @@ import io.meshd.cli.CommandModel;
 import io.meshd.daemon.node.config.ConfigReader;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -73,7 +74,8 @@ final class CommandsPage {
 
   /** The two commands share most of their flags, which are therefore only named here. */
   private List<Flag> withoutThoseOfCreate(CommandSpec update) {
-    List<Flag> create = flags(update.parent().subcommands().get("create").getCommandSpec());
+    CommandLine sibling = Objects.requireNonNull(update.parent().subcommands().get("create"));
+    List<Flag> create = flags(sibling.getCommandSpec());
     out.append(
         flags(update).stream()
             .filter(create::contains)
