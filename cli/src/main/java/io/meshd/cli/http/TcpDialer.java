@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.Map;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +77,7 @@ final class TcpDialer implements HttpWire.Dialer {
     Socket tcp = connectTcp();
     try {
       tcp.setTcpNoDelay(true);
-      tcp.setKeepAlive(true);
+      keepAlive(tcp);
       tcp.setSoTimeout(CONNECT_MILLIS);
       SSLSocket socket = client.client(tcp, host);
       tcp.setSoTimeout(0);
@@ -86,6 +87,14 @@ final class TcpDialer implements HttpWire.Dialer {
       tcp.close();
       throw explained(e);
     }
+  }
+
+  /** Ends a stream such as logs a minute after its daemon has vanished; Linux waits two hours. */
+  private static void keepAlive(Socket tcp) throws IOException {
+    tcp.setKeepAlive(true);
+    tcp.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 30);
+    tcp.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 10);
+    tcp.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 3);
   }
 
   /** Tries each address of the host. */
