@@ -18,6 +18,7 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
@@ -472,6 +473,9 @@ public final class ApiServer implements AutoCloseable {
     Supplier<SSLEngine> engines = options.engines();
     ConnectionLimiter limiter = options.limiter();
     ChannelPipeline pipeline = channel.pipeline();
+    if (channel instanceof EpollSocketChannel tcp) {
+      VanishedPeerWatch.start(tcp);
+    }
     if (engines != null && limiter != null) {
       HandshakeTasks tasks =
           new HandshakeTasks(channel, options.forUsers() ? clientTlsTasks : tlsTasks);

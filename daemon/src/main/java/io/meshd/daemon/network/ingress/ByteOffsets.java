@@ -1,12 +1,10 @@
 package io.meshd.daemon.network.ingress;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.meshd.daemon.host.socket.TcpInfo;
 import io.meshd.dataplane.sys.Libc;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +16,7 @@ import org.jspecify.annotations.Nullable;
  * would be repeated.
  */
 record ByteOffsets(long toBackend, long toClient) {
-  private static final long SIOCINQ = 0x541b;
-  private static final int TCP_ESTABLISHED = 1;
   private static final int POLLPRI = 2;
-
-  // Offsets in struct tcp_info (linux/tcp.h).
-  private static final int BYTES_ACKED = 120;
-  private static final int BYTES_RECEIVED = 128;
 
   /** A reading is void if a segment arrives during it. */
   private static final int READINGS = 16;
@@ -53,22 +45,21 @@ record ByteOffsets(long toBackend, long toClient) {
   }
 
   private static @Nullable Totals totals(int fd, Arena arena) {
-    MemorySegment unread = arena.allocate(JAVA_INT);
     for (int i = 0; i < READINGS; i++) {
-      MemorySegment before = SocketTuning.info(fd, arena);
-      if (Libc.ioctl(fd, SIOCINQ, unread) < 0 || hasUrgentData(fd, arena)) {
+      TcpInfo before = TcpInfo.of(fd);
+      int unread = SocketBuffers.unread(fd);
+      if (unread < 0 || hasUrgentData(fd, arena)) {
         return null;
       }
       int unacknowledged = SocketTuning.unacknowledged(fd);
-      MemorySegment after = SocketTuning.info(fd, arena);
-      if (after.get(JAVA_BYTE, 0) != TCP_ESTABLISHED) {
+      TcpInfo after = TcpInfo.of(fd);
+      if (!after.isEstablished()) {
         return null;
       }
-      long received = after.get(JAVA_LONG, BYTES_RECEIVED);
-      long acknowledged = after.get(JAVA_LONG, BYTES_ACKED);
-      if (received == before.get(JAVA_LONG, BYTES_RECEIVED)
-          && acknowledged == before.get(JAVA_LONG, BYTES_ACKED)) {
-        return new Totals(received - unread.get(JAVA_INT, 0), acknowledged + unacknowledged);
+      long received = after.bytesReceived();
+      long acknowledged = after.bytesAcknowledged();
+      if (received == before.bytesReceived() && acknowledged == before.bytesAcknowledged()) {
+        return new Totals(received - unread, acknowledged + unacknowledged);
       }
     }
     return null;

@@ -1,9 +1,11 @@
 package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.host.epoll.Poller;
+import io.meshd.daemon.host.socket.TcpInfo;
 import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *       PortContext#expectsBackend expects} another. The next change of its backends leads back to
  *       CONNECTING.
  *   <li>OPEN: two {@link StreamRelay}s carry the bytes. A FIN is passed on after the last byte, and
- *       the other direction goes on. After both FINs both sockets are closed.
+ *       the other direction goes on. After both FINs both sockets are closed. A side whose peer has
+ *       vanished counts as reset after about three minutes.
  *   <li>DRAINING: one side was reset. The bytes that it sent before are on their way to the other
  *       side, whose kernel would discard them if we reset it now. That side is reset when it has
  *       acknowledged them, or after 30 s without progress. So a cut connection never looks like an
@@ -195,6 +198,9 @@ final class ProxiedConnection implements Poller.Ready {
     backendHealth = port.pool().healthOf(upstream.backend());
     backendHealth.opened();
     side.readable = side.writable = side.nagle = side.written = true;
+    side.unconfirmed = clientSide.unconfirmed = true;
+    toBackend.resumeLimit(clientSide, side);
+    toClient.resumeLimit(side, clientSide);
     state = State.OPEN;
     watch(side, READ_EVENTS);
     if (state == State.OPEN) {
@@ -484,7 +490,7 @@ final class ProxiedConnection implements Poller.Ready {
     return info(
         nowNanos,
         state == State.OPEN || state == State.DRAINING ? "open" : "connecting",
-        SocketTuning.idleMillis(clientSide.fd));
+        TcpInfo.of(clientSide.fd).idleMillis());
   }
 
   private ConnectionInfo info(long nowNanos, String word, long idleMillis) {
@@ -678,12 +684,40 @@ final class ProxiedConnection implements Poller.Ready {
       return true;
     }
     if (toClient.isOver()) {
-      side.end(true);
-      finish(IngressCounter.COMPLETED, false); // the kernel resets a client that sends more
+      completeWithout(side);
     } else {
       failed(IngressCounter.FAILED_TASK_GONE);
     }
     return false;
+  }
+
+  /** Ends this connection in order, because its lost backend has sent a complete response. */
+  private void completeWithout(Side backend) {
+    backend.end(true);
+    finish(IngressCounter.COMPLETED, false); // the kernel resets a client that sends more
+  }
+
+  /**
+   * Ends this connection if a side is lost and no read or write would show it: its peer has been
+   * silent for so long with bytes undelivered, or its socket broke after its FIN.
+   */
+  void checkPeers(Duration silence) {
+    Side side = backendSide;
+    if (state != State.OPEN || side == null) {
+      return;
+    }
+    if (clientSide.hasVanished(silence)) {
+      failed(IngressCounter.FAILED_CLIENT_RESET);
+    } else if (clientSide.broken && toBackend.isOver()) {
+      wasReset(clientSide);
+    } else if (!toClient.isOver()) {
+      if (side.hasVanished(silence)) {
+        failed(IngressCounter.FAILED_BACKEND_RESET);
+      }
+    } else if ((side.broken || side.hasVanished(silence))
+        && SocketTuning.unacknowledged(clientSide.fd) == 0) {
+      completeWithout(side);
+    }
   }
 
   /**

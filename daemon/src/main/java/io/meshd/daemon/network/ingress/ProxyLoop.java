@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.host.epoll.Poller;
+import io.meshd.daemon.host.socket.VanishedPeers;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.netty.channel.IoEventLoop;
@@ -25,7 +26,10 @@ final class ProxyLoop implements LoopPlacement.Load {
   private static final long WAITING_TICK_MILLIS = 100;
 
   /** Timer interval otherwise. A connection this old is worth the system calls for keep-alive. */
-  private static final long OPEN_TICK_MILLIS = 20_000;
+  private static final long OPEN_TICK_MILLIS = VanishedPeers.CHECK_INTERVAL.toMillis();
+
+  /** Least time between two searches for vanished peers, however short the ticks are. */
+  private static final long PEER_CHECK_NANOS = 5_000_000_000L;
 
   /** How long a loop counts as saturated, or as having bulk, after the last sign of it. */
   private static final long LOAD_HOLD_NANOS = 500_000_000L;
@@ -59,6 +63,7 @@ final class ProxyLoop implements LoopPlacement.Load {
   private List<ProxyLoop> all = List.of();
   private Predicate<String> gone = _ -> false;
   private boolean checkScheduled;
+  private long peersCheckedNanos = System.nanoTime();
   private long nextTickNanos;
   private @Nullable Future<?> nextTick;
 
@@ -310,6 +315,10 @@ final class ProxyLoop implements LoopPlacement.Load {
     nextTick = null;
     long now = System.nanoTime();
     pausedNanos += Math.max(0, now - nextTickNanos);
+    if (now - peersCheckedNanos >= PEER_CHECK_NANOS) {
+      peersCheckedNanos = now;
+      forEach(each -> each.checkPeers(VanishedPeers.SILENCE));
+    }
     boolean waiting = false;
     ProxiedConnection connection = first;
     while (connection != null) {

@@ -1,7 +1,10 @@
 package io.meshd.daemon.network.ingress;
 
+import io.meshd.daemon.host.socket.TcpInfo;
+import io.meshd.daemon.host.socket.VanishedPeers;
 import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Libc;
+import java.time.Duration;
 
 /** One of a connection's two sockets, and what is known of its state. */
 final class Side {
@@ -35,6 +38,12 @@ final class Side {
 
   boolean written;
 
+  /** Something was written since {@link #hasVanished} last found everything delivered. */
+  boolean unconfirmed;
+
+  /** The kernel has reported a reset, or that keep-alive got no response. */
+  boolean broken;
+
   private boolean endSent;
 
   Side(int fd, int tag) {
@@ -47,6 +56,7 @@ final class Side {
     if ((events & (EpollEvents.RDHUP | EpollEvents.HUP | EpollEvents.ERR)) != 0) {
       endPending = true;
       readable = true;
+      broken |= (events & EpollEvents.ERR) != 0;
       endReceived =
           (events & EpollEvents.ERR) == 0 && (endReceived || (events & EpollEvents.RDHUP) != 0);
     }
@@ -58,10 +68,22 @@ final class Side {
     }
   }
 
+  /** Whether bytes for the peer are undelivered, and it has not responded for so long. */
+  boolean hasVanished(Duration silence) {
+    if (!unconfirmed && !writeFailed) {
+      return false; // saves idle connections the system call
+    }
+    TcpInfo info = TcpInfo.of(fd);
+    unconfirmed = info.hasUndelivered();
+    return writeFailed
+        ? info.silentMillis() >= silence.toMillis()
+        : VanishedPeers.check(fd, info, silence);
+  }
+
   /** Sends FIN, after the bytes that are not sent yet. */
   void sendEnd() {
     if (!endSent) {
-      endSent = true;
+      endSent = unconfirmed = true;
       Libc.shutdown(fd, Libc.SHUT_WR);
     }
   }

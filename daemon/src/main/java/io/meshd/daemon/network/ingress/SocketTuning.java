@@ -1,9 +1,9 @@
 package io.meshd.daemon.network.ingress;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.meshd.daemon.host.socket.TcpInfo;
 import io.meshd.dataplane.sys.Libc;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -12,7 +12,8 @@ import java.lang.foreign.MemorySegment;
  * Options of the proxy's sockets. If one cannot be set, the proxy is slower but still correct.
  *
  * <p>Keep-alive finds peers that vanished: after 120 s of silence, 4 probes 15 s apart. It never
- * ends a connection whose peer is alive, however long that is idle.
+ * ends a connection whose peer is alive, however long that is idle. It does not run while bytes are
+ * undelivered; then {@link Side#hasVanished} finds them.
  */
 final class SocketTuning {
   private static final int KEEP_IDLE_SECONDS = 120;
@@ -30,14 +31,7 @@ final class SocketTuning {
   private static final int TCP_KEEPINTVL = 5;
   private static final int TCP_KEEPCNT = 6;
   private static final int TCP_QUICKACK = 12;
-  private static final int TCP_INFO = 11;
-  private static final int TCP_SYN_SENT = 2;
   private static final long SIOCOUTQ = 0x5411;
-
-  // Offsets in struct tcp_info (linux/tcp.h); the values are in milliseconds.
-  private static final int LAST_DATA_SENT = 44;
-  private static final int LAST_DATA_RECEIVED = 52;
-  private static final int INFO_LENGTH = 136;
 
   private static final MemorySegment ONE = Arena.global().allocateFrom(JAVA_INT, 1);
 
@@ -124,27 +118,9 @@ final class SocketTuning {
     Libc.setsockopt(fd, SOL_SOCKET, SO_LINGER, (reset ? NO_LINGER : LINGER_OFF).address(), 8);
   }
 
-  /** Time since the last byte in either direction. */
-  static int idleMillis(int fd) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment info = info(fd, arena);
-      return Math.min(info.get(JAVA_INT, LAST_DATA_SENT), info.get(JAVA_INT, LAST_DATA_RECEIVED));
-    }
-  }
-
   /** Whether a connect has had no response yet. */
   static boolean awaitsSynAck(int fd) {
-    try (Arena arena = Arena.ofConfined()) {
-      return info(fd, arena).get(JAVA_BYTE, 0) == TCP_SYN_SENT;
-    }
-  }
-
-  /** The socket's struct tcp_info; zeros on an error. */
-  static MemorySegment info(int fd, Arena arena) {
-    MemorySegment info = arena.allocate(INFO_LENGTH + 4, 8);
-    info.set(JAVA_INT, INFO_LENGTH, INFO_LENGTH);
-    Libc.getsockopt(fd, IPPROTO_TCP, TCP_INFO, info.address(), info.address() + INFO_LENGTH);
-    return info;
+    return TcpInfo.of(fd).awaitsSynAck();
   }
 
   /** Bytes written that the peer has not acknowledged (SIOCOUTQ, tcp(7)). */

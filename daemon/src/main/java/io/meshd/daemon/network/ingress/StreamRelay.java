@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * socket and removes only those that the receiver took. A stream that fills whole buffers is bulk:
  * it goes from socket to socket through a pipe without a copy (splice), until its portions become
  * small again. It holds a pipe only while bytes are in it. The FIN is passed on after the last
- * byte.
+ * byte. A {@link BufferLimit} keeps the kernel's buffers small while the receiver is slow.
  *
  * <p>Events are edge-triggered: a side counts as readable until a read returned less than asked,
  * and as writable until a write took less than given.
@@ -32,6 +32,12 @@ final class StreamRelay {
   private static final int SMALL_PORTIONS = 16;
 
   private static final int SMALL_PORTION = 8 * 1024;
+
+  /**
+   * A stream of smaller portions costs no {@link BufferLimit}, as long as the receiver takes all.
+   */
+  private static final int LARGE_PORTION = 16 * 1024;
+
   private static final int MSG_PEEK = 0x2;
 
   /** Makes recv(2) on TCP discard bytes instead of copying them (tcp(7)). */
@@ -53,6 +59,11 @@ final class StreamRelay {
 
   /** Bytes read in this turn. */
   private long turn;
+
+  private @Nullable BufferLimit limit;
+
+  /** Bytes that count towards the next adjustment of the limit. */
+  private long unadjusted;
 
   private boolean endRead;
   private boolean endPassed;
@@ -88,7 +99,14 @@ final class StreamRelay {
   boolean pump(Side from, Side to) {
     turn = 0;
     while (true) {
-      if (connection.isOver() || endPassed || !flushPending(to)) {
+      if (connection.isOver() || endPassed) {
+        return false;
+      }
+      boolean flushed = flushPending(to);
+      if (unadjusted >= LARGE_PORTION || (unadjusted > 0 && !flushed)) {
+        adjustLimit(from, to, flushed);
+      }
+      if (!flushed) {
         return false;
       }
       if (endRead) {
@@ -119,6 +137,21 @@ final class StreamRelay {
         return false;
       }
     }
+  }
+
+  private void adjustLimit(Side from, Side to, boolean flushed) {
+    unadjusted = 0;
+    if (connection.isOver() || from.endReceived) {
+      return;
+    }
+    if (limit == null) {
+      limit = new BufferLimit(from.fd, to.fd);
+    }
+    limit.adjust(flushed && from.readable);
+  }
+
+  private int portion(int most) {
+    return limit == null ? most : limit.portion(most);
   }
 
   /**
@@ -181,6 +214,7 @@ final class StreamRelay {
   }
 
   private long writePending(Side to) {
+    to.unconfirmed = true;
     return piped > 0 && pipe != null
         ? Libc.splice(pipe.out(), to.fd, piped, SPLICE)
         : send(to, buffer + heldFrom, heldTo - heldFrom, 0);
@@ -203,20 +237,21 @@ final class StreamRelay {
   }
 
   private void copy(Side from, Side to) {
-    long n = Libc.recv(from.fd, loop().buffer(), BufferPool.SIZE, 0);
+    int asked = portion(BufferPool.SIZE);
+    long n = Libc.recv(from.fd, loop().buffer(), asked, 0);
     if (n <= 0) {
       nothingRead(from, n);
       return;
     }
     count(n);
-    if (n < BufferPool.SIZE) {
+    if (n < asked) {
       from.readable = from.endPending;
       streak = 0;
     } else {
       streak++;
     }
     // The FIN follows at once: MSG_MORE lets it share the segment of the last bytes.
-    boolean last = n < BufferPool.SIZE && from.endReceived;
+    boolean last = n < asked && from.endReceived;
     long sent = send(to, loop().buffer(), n, last ? Libc.MSG_MORE : 0);
     if (sent < n) {
       if (sent >= 0 || isWritableAfter(to, sent)) {
@@ -268,7 +303,7 @@ final class StreamRelay {
   }
 
   private void splice(Pipes.Pipe through, Side from) {
-    long n = Libc.splice(from.fd, through.in(), Pipes.SIZE, SPLICE);
+    long n = Libc.splice(from.fd, through.in(), portion(Pipes.SIZE), SPLICE);
     if (n <= 0) {
       release();
       nothingRead(from, n);
@@ -291,6 +326,8 @@ final class StreamRelay {
 
   private void count(long n) {
     turn += n;
+    boolean counts = n >= LARGE_PORTION || (limit != null && limit.isActive());
+    unadjusted = counts ? unadjusted + n : Math.max(unadjusted, 1);
     bytes.add(n);
     connection.countBytes(this, n);
   }
@@ -310,6 +347,7 @@ final class StreamRelay {
       }
       to.written = true;
     }
+    to.unconfirmed = true;
     return Libc.send(to.fd, address, length, flags | Libc.MSG_NOSIGNAL);
   }
 
@@ -361,6 +399,13 @@ final class StreamRelay {
     endPassed = relay.endPassed();
     if (to != null) {
       to.writeFailed = relay.writeFailed();
+    }
+  }
+
+  /** Continues the previous daemon's limit, if it had one. */
+  void resumeLimit(Side from, Side to) {
+    if (SocketBuffers.isLocked(from.fd)) {
+      limit = BufferLimit.resume(from.fd, to.fd);
     }
   }
 

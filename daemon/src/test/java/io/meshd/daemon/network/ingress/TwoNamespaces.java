@@ -66,7 +66,7 @@ public final class TwoNamespaces implements AutoCloseable {
     ip("-n", name + "h", "addr", "add", address, "dev", "lo");
   }
 
-  void nftInHost(String commands) throws IOException {
+  public void nftInHost(String commands) throws IOException {
     ip("netns", "exec", name + "h", "nft", commands);
   }
 
