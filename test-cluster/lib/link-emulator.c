@@ -7,12 +7,17 @@
 // The commands share FILE as memory, so settings hold as soon as `set` returns, also for frames on their way.
 //
 // In each direction a frame (1) waits in a queue, unless that is full, (2) is sent at the link's rate, and (3) arrives
-// half a round trip later, unless it is lost. Frames keep their order. The devices offer no offloads, so the kernel
-// passes single frames with checksums, as on a wire.
+// half a round trip later, unless it is lost. Frames keep their order.
+//
+// The kernel passes single frames with checksums, as on a wire. The exception is a link of at least FAST Mbit/s both
+// ways without loss, where those would take a whole CPU. It passes up to 64 KiB of plain TCP as one frame, as from a
+// card that segments (TSO) to one that coalesces (GRO), and counts the headers of all segments. A tunnel's frames stay
+// single.
 #define _GNU_SOURCE
 #include <err.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
+#include <linux/virtio_net.h>
 #include <net/if.h>
 #include <poll.h>
 #include <sched.h>
@@ -28,6 +33,7 @@
 #define TICK 200e-6          // seconds between the turns of a busy link; a wakeup per frame costs more than the frame
 #define LATE 2e-3            // seconds after which a frame counts as late
 #define MAX_SLEEP 0.05       // seconds until held frames follow new settings, if no other frame comes
+#define FAST 500             // Mbit/s, at which 64 KiB take a millisecond
 #define BATCH 128            // frames that one turn reads from a device
 #define MAX_HELD (128 << 20) // bytes in one direction
 
@@ -45,8 +51,9 @@ static volatile struct shared {
 struct frame {
   struct frame *next;
   double time; // when it entered the queue; later, when it was sent plus its jitter
-  size_t length;
-  char bytes[];
+  size_t length; // on the wire
+  size_t size;
+  char bytes[]; // a struct virtio_net_hdr, and the frame
 };
 
 struct fifo {
@@ -87,17 +94,29 @@ static void count(const struct direction *way, enum counter counter, size_t amou
   shared->counters[way->index][counter] += amount;
 }
 
+static size_t wire_length(const char *bytes, size_t size) {
+  struct virtio_net_hdr offload;
+  memcpy(&offload, bytes, sizeof offload);
+  size_t length = size - sizeof offload;
+  if (offload.gso_type == VIRTIO_NET_HDR_GSO_NONE) return length;
+  unsigned char data_offset = bytes[sizeof offload + offload.csum_start + 12]; // RFC 9293, 3.1
+  size_t headers = offload.csum_start + (data_offset >> 4) * 4;
+  return length + (length - headers - 1) / offload.gso_size * headers;
+}
+
 // Step 1.
-static void enqueue(struct direction *way, const char *bytes, size_t length, double now) {
+static void enqueue(struct direction *way, const char *bytes, size_t size, double now) {
+  size_t length = wire_length(bytes, size);
   struct frame *frame;
   if (way->queue.first && way->queue.bytes + length > shared->settings[QUEUE] * 1000) {
     count(way, QUEUE_DROPS, 1);
-  } else if (way->queue.bytes + way->wire.bytes > MAX_HELD || !(frame = malloc(sizeof *frame + length))) {
+  } else if (way->queue.bytes + way->wire.bytes > MAX_HELD || !(frame = malloc(sizeof *frame + size))) {
     count(way, MEMORY_DROPS, 1);
   } else {
     frame->time = now;
     frame->length = length;
-    memcpy(frame->bytes, bytes, length);
+    frame->size = size;
+    memcpy(frame->bytes, bytes, size);
     push(&way->queue, frame);
   }
 }
@@ -126,7 +145,7 @@ static double deliver(struct direction *way, double now) {
     struct frame *frame = pop(&way->wire);
     if (drand48() * 100 < shared->settings[LOSS]) {
       count(way, LOST, 1);
-    } else if (write(way->to, frame->bytes, frame->length) > 0) {
+    } else if (write(way->to, frame->bytes, frame->size) > 0) {
       count(way, FRAMES, 1);
       count(way, BYTES, frame->length);
       count(way, LATE_FRAMES, now - held_until > LATE);
@@ -138,7 +157,7 @@ static double deliver(struct direction *way, double now) {
 
 // Returns when the direction needs its next turn.
 static double turn(struct direction *way) {
-  static char bytes[1 << 16];
+  static char bytes[1 << 17];
   double now = clock_seconds(), next = transmit(way, now);
   int frames = 0;
   for (ssize_t length; frames < BATCH && (length = read(way->from, bytes, sizeof bytes)) > 0; frames++) {
@@ -150,11 +169,16 @@ static double turn(struct direction *way) {
 }
 
 static int create_tap(const char *name) {
-  struct ifreq request = {.ifr_flags = IFF_TAP | IFF_NO_PI};
+  struct ifreq request = {.ifr_flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR};
   strncpy(request.ifr_name, name, IFNAMSIZ - 1);
   int tap = open("/dev/net/tun", O_RDWR | O_NONBLOCK);
   if (tap < 0 || ioctl(tap, TUNSETIFF, &request)) err(1, "cannot create %s", name);
   return tap;
+}
+
+static unsigned wanted_offloads(void) {
+  bool fast = min(shared->settings[UP], shared->settings[DOWN]) >= FAST && shared->settings[LOSS] == 0;
+  return fast ? TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 : 0;
 }
 
 static void run(const char *up_name, const char *down_name) {
@@ -165,7 +189,11 @@ static void run(const char *up_name, const char *down_name) {
   // A real link does not wait for the CPUs of its nodes.
   if (sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 50})) warn("no realtime priority");
   srand48(clock_seconds() * 1e6);
-  while (true) {
+  for (unsigned offloads = 0;;) {
+    if (offloads != wanted_offloads()) {
+      offloads = wanted_offloads();
+      if (ioctl(up_tap, TUNSETOFFLOAD, offloads) || ioctl(down_tap, TUNSETOFFLOAD, offloads)) err(1, "offloads");
+    }
     double next = turn(&up);
     next = min(next, turn(&down));
     if (next == 0) continue;
