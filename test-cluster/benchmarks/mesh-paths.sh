@@ -1,7 +1,9 @@
 # shellcheck shell=bash disable=SC2016 # the nodes' shells expand what is in single quotes
 # Sourced by benchmarks/mesh: builds a contender's cluster. The servers are on n2. n1 has the published ports, and the
-# namespace `caller`, which is on the servers' overlay. $RUN/vip has the web server's virtual IP.
-PAGE_PORT=8080 STREAM_PORT=8081 ENCRYPTED_PORT=8082 PRESERVE_PORT=8083
+# namespace `caller`, which is on the servers' overlay. $RUN/vip has the web server's virtual IP. The LOCAL ports have
+# their servers on n1. With NODES=3 there is also a site of files, for mesh-links.sh.
+PAGE_PORT=8080 STREAM_PORT=8081 ENCRYPTED_PORT=8082 PRESERVE_PORT=8083 LOCAL_PAGE_PORT=8084 LOCAL_STREAM_PORT=8085
+SITE_PORT=8086 SPREAD_PORT=8087 ZONES_PORT=8088
 
 on() { "$TC/exec" "$@"; }
 
@@ -24,7 +26,38 @@ function request() return all[math.random(1000)] end
 EOF
 }
 
-service() { meshctl n2 service create -q --runtime process --constraint node.hostname==n2 --name "$@"; }
+# Writes two files, and the script $RUN/site/serve, which serves them on port 81.
+write_site() {
+  mkdir "$RUN/site"
+  head -c 100 /dev/urandom >"$RUN/site/100b"
+  head -c 1000000 /dev/urandom >"$RUN/site/1mb"
+  cat >"$RUN/site/conf" <<EOF
+daemon off; master_process off; user root; pid /run/site.pid; events {}
+http {
+  access_log off; $(printf '%s_temp_path /run/site; ' client_body proxy fastcgi uwsgi scgi)
+  server { listen 81; root $RUN/site; sendfile on; }
+}
+EOF
+  echo "exec nginx -e stderr -c $RUN/site/conf" >"$RUN/site/serve"
+}
+
+# service NAME OPTION... COMMAND...: with a task on each node that meets the constraint $PLACE; by default on n2.
+service() { meshctl n2 service create -q --runtime process --mode global --constraint "${PLACE:-node.hostname==n2}" --name "$@"; }
+
+site_service() { # NAME PORT OPTION...
+  service "$1" -p "$2:81" --network bench "${@:3}" sh "$RUN/site/serve"
+  await_page client "$(ip_of n1):$2/100b?"
+}
+
+site_services() {
+  local place
+  write_site
+  site_service site $SITE_PORT
+  [[ $LOADS != *lossy_node* ]] || PLACE=node.hostname!=none site_service spread $SPREAD_PORT
+  [[ $LOADS = *sites* ]] || return 0
+  for place in n1=a n2=a n3=b; do meshctl n2 node update --label-add "zone=${place#*=}" "${place%=*}"; done
+  PLACE=node.hostname!=n1 site_service zones $ZONES_PORT --endpoint-prefer-same zone
+}
 
 page_service() { # NAME PORT OPTION...
   service "$1" -p "$2:80" "${@:3}" haproxy -db -f "$RUN/page.cfg"
@@ -41,9 +74,9 @@ assign_cores() {
   local node cpus number=0
   [ "$CORES" = own ] || return 0
   mapfile -t cpus < <(awk -v RS='[\t,\n]' -F- '{for (i = $1; i <= $NF; i++) print i}' <<<"$(taskset -pc $$ | sed 's/.*: //')")
-  for node in n1 n2 client; do
+  for node in $(nodes) client; do
     echo "${cpus[number++ % ${#cpus[@]}]}" >"$RUN/$node/cpu"
-    on $node sh -c 'sed -n "s/^Cpus_allowed:\s*//p" /proc/self/status | tee /sys/class/net/eth0/queues/rx-*/rps_cpus'
+    on "$node" sh -c 'sed -n "s/^Cpus_allowed:\s*//p" /proc/self/status | tee /sys/class/net/eth0/queues/rx-*/rps_cpus'
   done
 }
 
@@ -53,17 +86,24 @@ MTU=${VPN:+1370} MTU=${MTU:-1450}
 
 meshd_path() { # FLOW-CACHE
   local node
-  "$TC/up" --nodes 2 --bare --flags "--flow-cache $1"
+  "$TC/up" --nodes "$NODES" --bare --flags "--flow-cache $1"
   assign_cores
   [ -z "$VPN" ] || up_wireguard
   write_pages
-  for node in n1 n2; do start_meshd $node; done
-  for node in n1 n2; do await_meshd $node; done
+  for node in $(nodes); do start_meshd "$node"; done
+  for node in $(nodes); do await_meshd "$node"; done
   meshctl n2 swarm init --data-path-addr "$(vtep_of n2)" --advertise-addr "$(ip_of n2)"
-  meshctl n1 swarm join --data-path-addr "$(vtep_of n1)" --token "$(meshctl n2 swarm join-token -q worker)" "$(ip_of n2):2377"
+  for node in $(nodes | grep -vx n2); do
+    meshctl "$node" swarm join --data-path-addr "$(vtep_of "$node")" --token "$(meshctl n2 swarm join-token -q worker)" "$(ip_of n2):2377"
+  done
   meshctl n2 network create --driver overlay --attachable bench
   [[ ! $LOADS =~ beside|download|udp ]] || service stream --network bench -p $STREAM_PORT:5201 -p $STREAM_PORT:5201/udp iperf3 -s
   page_service page $PAGE_PORT --network bench
+  if [[ $LOADS = *local* ]]; then
+    PLACE=node.hostname==n1 service local-stream --network bench -p $LOCAL_STREAM_PORT:5201 iperf3 -s
+    PLACE=node.hostname==n1 page_service local-page $LOCAL_PAGE_PORT --network bench
+  fi
+  [ "$NODES" = 2 ] || site_services
   if [[ $LOADS = *encrypted* ]]; then
     meshctl n2 network create --driver overlay --opt encrypted encrypted
     page_service encrypted $ENCRYPTED_PORT --network encrypted
@@ -80,12 +120,16 @@ meshd_path() { # FLOW-CACHE
   fi
 }
 
-swarm_overlay() { # NODE OTHER-NODE
+swarm_overlay() { # NODE
+  local other
   on "$1" sh -ec '
     ip netns add overlay
-    ip -n overlay link add br0 up mtu "$1" type bridge
-    ip link add vx0 netns overlay mtu "$1" type vxlan id 77 dstport 4789 remote "$0"
-    ip -n overlay link set vx0 master br0 up' "$(vtep_of "$2")" "$MTU"
+    ip -n overlay link add br0 up mtu "$0" type bridge
+    ip link add vx0 netns overlay mtu "$0" type vxlan id 77 dstport 4789
+    ip -n overlay link set vx0 master br0 up' "$MTU"
+  for other in $(nodes | grep -vx "$1"); do
+    on "$1" bridge -n overlay fdb append 00:00:00:00:00:00 dev vx0 dst "$(vtep_of "$other")"
+  done
 }
 
 swarm_endpoint() { # NODE NAMESPACE ADDRESS
@@ -96,21 +140,29 @@ swarm_endpoint() { # NODE NAMESPACE ADDRESS
 }
 
 # Docker Swarm's devices and hops: DNAT to the gateway bridge, the load balancer's sandbox, masquerade, overlay bridge,
-# kernel VXLAN, overlay bridge, task. A virtual IP is an address of the sandbox. A second DNAT stands in for IPVS, and
-# Docker's filter chains are left out; both favour Swarm.
+# kernel VXLAN, overlay bridge, task. A virtual IP is an address of the sandbox. A second DNAT stands in for IPVS and its
+# round robin, and Docker's filter chains are left out; both favour Swarm.
 swarm_path() {
-  "$TC/up" --nodes 2 --bare
+  local node
+  "$TC/up" --nodes "$NODES" --bare
   assign_cores
   [ -z "$VPN" ] || up_wireguard
   write_pages
-  swarm_overlay n1 n2
-  swarm_overlay n2 n1
+  for node in $(nodes); do
+    swarm_overlay "$node"
+    swarm_endpoint "$node" task "10.250.0.1${node#n}"
+  done
   swarm_endpoint n1 sandbox 10.250.0.2
   swarm_endpoint n1 caller 10.250.0.3
-  swarm_endpoint n2 task 10.250.0.10
   echo 10.250.0.2 >"$RUN/vip"
-  start_program n2 haproxy ip netns exec task haproxy -db -f "$RUN/page.cfg"
-  start_program n2 iperf3 ip netns exec task iperf3 -s
+  for node in n1 n2; do
+    start_program $node haproxy ip netns exec task haproxy -db -f "$RUN/page.cfg"
+    start_program $node iperf3 ip netns exec task iperf3 -s
+  done
+  if [ "$NODES" = 3 ]; then
+    write_site
+    for node in $(nodes); do start_program "$node" nginx ip netns exec task sh "$RUN/site/serve"; done
+  fi
   on n1 sh -ec '
     ip link add gwbridge up type bridge; ip addr add 10.252.0.1/24 dev gwbridge
     ip link add gwport up master gwbridge type veth peer name eth1 netns sandbox
@@ -122,7 +174,7 @@ swarm_path() {
 table ip swarm {
   chain in {
     type nat hook prerouting priority dstnat
-    iifname eth0 meta l4proto { tcp, udp } th dport $PAGE_PORT-$PRESERVE_PORT dnat to 10.252.0.2
+    iifname eth0 meta l4proto { tcp, udp } th dport $PAGE_PORT-$ZONES_PORT dnat to 10.252.0.2
   }
 }
 EOF
@@ -130,8 +182,13 @@ EOF
 table ip swarm {
   chain in {
     type nat hook prerouting priority dstnat
-    tcp dport { 80, $PAGE_PORT, $ENCRYPTED_PORT, $PRESERVE_PORT } dnat to 10.250.0.10:80
-    meta l4proto { tcp, udp } th dport $STREAM_PORT dnat to 10.250.0.10:5201
+    tcp dport { 80, $PAGE_PORT, $ENCRYPTED_PORT, $PRESERVE_PORT } dnat to 10.250.0.12:80
+    meta l4proto { tcp, udp } th dport $STREAM_PORT dnat to 10.250.0.12:5201
+    tcp dport $LOCAL_PAGE_PORT dnat to 10.250.0.11:80
+    tcp dport $LOCAL_STREAM_PORT dnat to 10.250.0.11:5201
+    tcp dport $SITE_PORT dnat to 10.250.0.12:81
+    tcp dport $SPREAD_PORT dnat to numgen inc mod 3 map { 0 : 10.250.0.11, 1 : 10.250.0.12, 2 : 10.250.0.13 } : 81
+    tcp dport $ZONES_PORT dnat to numgen inc mod 2 map { 0 : 10.250.0.12, 1 : 10.250.0.13 } : 81
   }
   chain out {
     type nat hook postrouting priority srcnat
