@@ -91,9 +91,14 @@ public final class TcpInfo {
     return fields.get(JAVA_INT, NOTSENT_BYTES);
   }
 
-  /** Bytes that may be sent in a round trip, by the congestion window and the peer's window. */
-  public long sendWindow() {
-    return Math.min(unsigned(SND_CWND) * unsigned(SND_MSS), unsigned(SND_WND));
+  /** In bytes. */
+  public long congestionWindow() {
+    return unsigned(SND_CWND) * unsigned(SND_MSS);
+  }
+
+  /** The window that the peer has offered last. */
+  public long peerWindow() {
+    return unsigned(SND_WND);
   }
 
   /** Upper bound of the window that the peer was offered. */

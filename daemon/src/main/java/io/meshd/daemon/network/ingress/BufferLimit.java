@@ -103,10 +103,10 @@ final class BufferLimit {
     }
   }
 
-  /** Whether bytes wait, and for longer than a near receiver with an open window would need. */
+  /** Whether bytes wait for a receiver that reads slowly, or that is behind a slow link. */
   private static boolean isBottleneck(TcpInfo to) {
-    return to.unsentBytes() > 0
-        && to.sendWindow() * PERIOD_MICROS < MAX_WINDOW * to.roundTripMicros();
+    boolean slowLink = to.congestionWindow() * PERIOD_MICROS < MAX_WINDOW * to.roundTripMicros();
+    return to.unsentBytes() > (slowLink ? 0 : to.peerWindow());
   }
 
   /** Returns the bytes that the receiver takes in a period, at least. */

@@ -30,7 +30,7 @@ class SlowReceiverTest {
   private static final int OWN_BUFFERS = 64 * 1024;
 
   /** With the test's own buffers. Without a limit, a send buffer on loopback alone has 2.5 MiB. */
-  private static final int LIMITED = 1536 * 1024;
+  private static final int LIMITED = 2 << 20;
 
   private final ByteBuffer bytes = ByteBuffer.allocateDirect(64 * 1024);
   @TempDir private Path directory;
