@@ -256,7 +256,7 @@ final class SlowLinksTest {
     services.update("late", "--force");
     assertEquals(before, services.all("sticky"));
     cluster.cutPower("n3");
-    cluster.script("start", "--power", "n3").orFail();
+    cluster.start("n3");
     services.startIdle("later", "--constraint", "node.hostname==n3");
     services.awaitConverged("later");
   }

@@ -15,6 +15,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -78,6 +79,14 @@ final class LivenessRuleTest {
       changes.add(
           "%03d %s %s".formatted(second, node.id(), node.silent() ? "silent" : node.status()));
     }
+  }
+
+  @Test
+  void onlyTheNodeBehindASlowLinkHasMoreTime() {
+    rule.useRoundTrips(id -> new RoundTrip(Duration.ofMillis(id.equals("n2") ? 2000 : 1), false));
+    set("n2", GossipStatus.ALIVE, false);
+    set("n3", GossipStatus.ALIVE, false);
+    assertEquals(List.of("16 n3 DOWN", "25 n2 DOWN"), pass(30));
   }
 
   private NodeRecord node(String id) {
