@@ -33,6 +33,7 @@ public final class TcpInfo {
   private static final int BYTES_ACKED = 120;
   private static final int BYTES_RECEIVED = 128;
   private static final int NOTSENT_BYTES = 144;
+  private static final int MIN_RTT = 148;
   private static final int BUSY_TIME = 168;
   private static final int SND_WND = 228;
 
@@ -109,6 +110,10 @@ public final class TcpInfo {
   /** The smoothed round trip. */
   public long roundTripMicros() {
     return unsigned(RTT);
+  }
+
+  public long minRoundTripMicros() {
+    return unsigned(MIN_RTT);
   }
 
   public long bytesAcknowledged() {

@@ -10,9 +10,9 @@ import io.meshd.daemon.host.socket.TcpInfo;
  * then cannot write for minutes, so its time-outs cut the stream, and live data is late. Small
  * buffers for all would slow down far senders.
  *
- * <p>So once bytes wait for the receiver, the sender gets a window of what the receiver takes in a
- * quarter of a second and {@value #ROUND_TRIPS} of the sender's round trips. The receiver's pace
- * counts only the time in which it had bytes to take, so neither an idle sender nor this limit
+ * <p>So while the receiver is the bottleneck, the sender gets a window of what the receiver takes
+ * in a quarter of a second and {@value #ROUND_TRIPS} of the sender's round trips. The receiver's
+ * pace counts only the time in which it had bytes to take, so neither an idle sender nor this limit
  * lowers it. A new receiver proves its pace as in TCP's slow start. At {@link #MAX_WINDOW} the
  * limit ends, and the kernel tunes the buffers again.
  *
@@ -22,9 +22,7 @@ import io.meshd.daemon.host.socket.TcpInfo;
  * <p>Nothing of this is in the {@link Handover}: the next daemon sees the limit on the socket.
  */
 final class BufferLimit {
-  /** Linux's initial window. */
-  private static final int MIN_WINDOW = 64 * 1024;
-
+  private static final int MIN_WINDOW = 32 * 1024;
   private static final int MAX_WINDOW = 1024 * 1024;
 
   /** Leaves room for a sender in slow start, which learns of a larger window a round trip late. */
@@ -93,20 +91,20 @@ final class BufferLimit {
       return;
     }
     TcpInfo to = TcpInfo.of(receiver);
-    long pace = pace(to);
+    long pace = Math.max(pace(to), MIN_WINDOW);
     if (!isActive() && pace >= MAX_WINDOW) {
       nextCheckNanos = System.nanoTime() + FAST_CHECK_NANOS;
     } else if (isActive() || isBottleneck(to)) {
       TcpInfo from = TcpInfo.of(sender);
-      long wanted = pace + pace * ROUND_TRIPS * from.roundTripMicros() / PERIOD_MICROS;
-      follow(Math.clamp(wanted, MIN_WINDOW, MAX_WINDOW), from, readFollows);
+      long wanted = pace + pace * ROUND_TRIPS * from.minRoundTripMicros() / PERIOD_MICROS;
+      follow((int) Math.min(wanted, MAX_WINDOW), from, readFollows);
     }
   }
 
-  /** Whether bytes wait for a receiver that reads slowly, or that is behind a slow link. */
+  /** Whether the receiver is behind a slow link, or bytes wait because it reads slowly. */
   private static boolean isBottleneck(TcpInfo to) {
     boolean slowLink = to.congestionWindow() * PERIOD_MICROS < MAX_WINDOW * to.roundTripMicros();
-    return to.unsentBytes() > (slowLink ? 0 : to.peerWindow());
+    return slowLink || to.unsentBytes() > to.peerWindow();
   }
 
   /** Returns the bytes that the receiver takes in a period, at least. */

@@ -35,8 +35,10 @@ final class StreamRelay {
 
   /**
    * A stream of smaller portions costs no {@link BufferLimit}, as long as the receiver takes all.
+   * No more is read before there is one, because reading ten segments makes the kernel grow the
+   * buffer. These are eight whole segments on Ethernet.
    */
-  private static final int LARGE_PORTION = 16 * 1024;
+  private static final int LARGE_PORTION = 8 * 1448;
 
   private static final int MSG_PEEK = 0x2;
 
@@ -141,17 +143,16 @@ final class StreamRelay {
 
   private void adjustLimit(Side from, Side to, boolean flushed) {
     unadjusted = 0;
-    if (connection.isOver() || from.endReceived) {
-      return;
-    }
     if (limit == null) {
       limit = new BufferLimit(from.fd, to.fd);
     }
-    limit.adjust(flushed && from.readable);
+    if (!connection.isOver() && !from.endReceived) {
+      limit.adjust(flushed && from.readable);
+    }
   }
 
   private int portion(int most) {
-    return limit == null ? most : limit.portion(most);
+    return limit == null ? LARGE_PORTION : limit.portion(most);
   }
 
   /**
@@ -246,10 +247,8 @@ final class StreamRelay {
     count(n);
     if (n < asked) {
       from.readable = from.endPending;
-      streak = 0;
-    } else {
-      streak++;
     }
+    streak = n < BufferPool.SIZE ? 0 : streak + 1;
     // The FIN follows at once: MSG_MORE lets it share the segment of the last bytes.
     boolean last = n < asked && from.endReceived;
     long sent = send(to, loop().buffer(), n, last ? Libc.MSG_MORE : 0);
