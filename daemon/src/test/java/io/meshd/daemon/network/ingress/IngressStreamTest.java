@@ -169,7 +169,7 @@ class IngressStreamTest {
    */
   @Test
   void slowClientGetsAllBytesBeforeBackendReset() throws Exception {
-    byte[] answer = new byte[32 * 1024]; // the proxy takes little more from a slow client's task
+    byte[] answer = new byte[11_000]; // more than the client takes, and one read of the proxy
     new Random(3).nextBytes(answer);
     CountDownLatch taken = new CountDownLatch(1);
     TestBackend.Service answerThenReset =
