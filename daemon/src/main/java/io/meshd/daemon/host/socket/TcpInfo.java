@@ -30,6 +30,7 @@ public final class TcpInfo {
   private static final int RCV_SSTHRESH = 64;
   private static final int RTT = 68;
   private static final int SND_CWND = 80;
+  private static final int ADVMSS = 84;
   private static final int BYTES_ACKED = 120;
   private static final int BYTES_RECEIVED = 128;
   private static final int NOTSENT_BYTES = 144;
@@ -100,6 +101,11 @@ public final class TcpInfo {
   /** The window that the peer has offered last. */
   public long peerWindow() {
     return unsigned(SND_WND);
+  }
+
+  /** The largest segment that the peer may send. */
+  public int maxReceivedSegment() {
+    return fields.get(JAVA_INT, ADVMSS);
   }
 
   /** Upper bound of the window that the peer was offered. */

@@ -97,6 +97,8 @@ final class BufferLimit {
     } else if (isActive() || isBottleneck(to)) {
       TcpInfo from = TcpInfo.of(sender);
       long wanted = pace + pace * ROUND_TRIPS * from.minRoundTripMicros() / PERIOD_MICROS;
+      // On loopback a segment has 64 KiB, and a sender waits for a window that holds it.
+      wanted = Math.max(wanted, 2L * from.maxReceivedSegment());
       follow((int) Math.min(wanted, MAX_WINDOW), from, readFollows);
     }
   }
