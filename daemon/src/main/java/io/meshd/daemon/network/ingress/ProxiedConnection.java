@@ -637,7 +637,7 @@ final class ProxiedConnection implements Poller.Ready {
   private void checkConnect(Side side, long nowNanos) {
     long running = loop.runningNanos(nowNanos);
     // If the backend has responded, the socket's event is on its way.
-    if (hasBackendLeft() || (isOverdue(running) && SocketTuning.awaitsSynAck(side.fd))) {
+    if (hasBackendLeft(running) || (isOverdue(running) && SocketTuning.awaitsSynAck(side.fd))) {
       attemptFailed(Errno.ETIMEDOUT);
       tryNext();
     } else if (backendHealth != null
@@ -659,9 +659,14 @@ final class ProxiedConnection implements Poller.Ready {
     }
   }
 
-  /** Whether the backend that has not accepted yet was replaced meanwhile. */
-  private boolean hasBackendLeft() {
-    return backendHealth != null && !port.pool().has(backendHealth);
+  /**
+   * Whether the backend that has not accepted yet was replaced meanwhile. It drains, so on a slow
+   * link its response may be under way.
+   */
+  private boolean hasBackendLeft(long runningNanos) {
+    return backendHealth != null
+        && !port.pool().has(backendHealth)
+        && runningNanos - connectingSinceNanos >= port.pool().delayOf(backendHealth);
   }
 
   /**
