@@ -3,10 +3,8 @@ package io.meshd.dataplane.vxlan;
 import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathQuality;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
 
 /**
  * Measures one path on request, with enough probes to find a loss of a few percent, for which those
@@ -14,8 +12,9 @@ import java.util.stream.IntStream;
  * answers. If one is missing or the path is slow, it sends batches for two seconds more.
  *
  * <p>Only probes between the first and the last answered one count, so a peer that starts or stops
- * meanwhile shows no loss. The round trip time is the lower quartile, so a peer's pause does not
- * look like a slow path. Has no clock and no socket. Not thread-safe.
+ * meanwhile shows no loss. The round trip time is the shortest one, and probes that took much
+ * longer do not count. So neither a peer's pause nor a queue that the probes fill themselves looks
+ * like a bad path. Has no clock and no socket. Not thread-safe.
  */
 public final class ProbeSeries {
   /** Half a tick of the loops' timer, so that a late tick does not cost the next one its batch. */
@@ -27,6 +26,9 @@ public final class ProbeSeries {
 
   /** Added to two round trips, for the last answers. */
   private static final long STRAGGLERS = 200_000_000L;
+
+  /** A probe has waited in a queue if it took this much longer than 1.5 times the shortest. */
+  private static final long QUEUED = 100_000_000L;
 
   /** Enough to move the median of the meter. */
   private static final int FRESH_ANSWERS = 5;
@@ -43,7 +45,7 @@ public final class ProbeSeries {
   private int wantedBatches = FIRST_BATCHES;
   private int batches;
   private int answers;
-  private long latest;
+  private long shortest = Long.MAX_VALUE;
 
   /**
    * @param batch probes in each tenth of a second
@@ -77,7 +79,9 @@ public final class ProbeSeries {
       return true;
     }
     boolean complete = answers == batches * batch;
-    if (!complete && sinceLast < (answers == 0 ? UNTIL_SILENT : 2 * latest + STRAGGLERS)) {
+    if (!complete
+        && sinceLast
+            < (answers == 0 ? UNTIL_SILENT : 2 * Math.min(shortest, UNTIL_SILENT) + STRAGGLERS)) {
       return true;
     }
     PathQuality quality = quality();
@@ -103,24 +107,35 @@ public final class ProbeSeries {
     if (probe < 0 || probe >= (long) batches * batch || roundTrips[(int) probe] != 0) {
       return 0;
     }
-    latest = Math.max(1, now - sentAt[(int) probe / batch]);
-    roundTrips[(int) probe] = latest;
+    long sample = Math.max(1, now - sentAt[(int) probe / batch]);
+    roundTrips[(int) probe] = sample;
+    shortest = Math.min(shortest, sample);
     if (++answers == FRESH_ANSWERS) {
       measurement.responded().complete(true);
     }
-    return latest;
+    return sample;
   }
 
   private PathQuality quality() {
-    int[] answered =
-        IntStream.range(0, roundTrips.length).filter(i -> roundTrips[i] != 0).toArray();
-    if (answered.length == 0) {
-      return PathQuality.UNKNOWN;
+    int counted = 0;
+    int lost = 0;
+    int missing = 0;
+    boolean followsDirectAnswer = false;
+    for (long roundTrip : roundTrips) {
+      if (roundTrip == 0) {
+        missing++;
+        continue;
+      }
+      boolean direct = roundTrip <= shortest * 3 / 2 + QUEUED;
+      if (direct) {
+        lost += followsDirectAnswer ? missing : 0;
+        counted++;
+      }
+      followsDirectAnswer = direct;
+      missing = 0;
     }
-    int counted = answered[answered.length - 1] - answered[0] + 1;
-    long[] sorted = Arrays.stream(roundTrips).filter(time -> time != 0).sorted().toArray();
-    return new PathQuality(
-        Duration.ofNanos(sorted[sorted.length / 4]),
-        (double) (counted - answered.length) / counted);
+    return answers == 0
+        ? PathQuality.UNKNOWN
+        : new PathQuality(Duration.ofNanos(shortest), (double) lost / (counted + lost));
   }
 }

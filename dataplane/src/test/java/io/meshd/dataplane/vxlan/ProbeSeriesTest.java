@@ -65,6 +65,15 @@ class ProbeSeriesTest {
   }
 
   @Test
+  void queueThatTheProbesFillIsNoBadPath() {
+    PathQuality quality =
+        measure(
+            at ->
+                at > 700 * MILLI && sent % 4 == 0 ? LOST : Math.min(30 * MILLI + at, 1000 * MILLI));
+    assertEquals("round trip 30 ms, 0 % loss", quality.describe());
+  }
+
+  @Test
   void slowPathHasNoLoss() {
     assertEquals("round trip 2000 ms, 0 % loss", measure(_ -> 2000 * MILLI).describe());
   }

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that large responses arrive where small ones do: full-size segments, in batches that the
  * network cards split and join. They stall where large packets vanish without ICMP, and where an
- * offload corrupts them. They are also late on a slow or lossy link, which {@link LinkCheck}
- * reports.
+ * offload corrupts them. They are also late on a slow or lossy link, so only links that {@link
+ * LinkCheck} has found no fault with are tested. That is done afterwards, because the responses may
+ * fill a queue.
  */
 public record BulkCheck(ExaminedNode here, LinkCheck links, Clocks clocks) implements Check {
   /** A dozen full-size segments, for which the narrowest link has time. */
@@ -38,36 +39,31 @@ public record BulkCheck(ExaminedNode here, LinkCheck links, Clocks clocks) imple
 
   @Override
   public void run(Notes notes) throws InterruptedException {
-    List<NodeRecord> answering = new ArrayList<>();
     Duration shortLimit = here.links().extend(SHORT_LIMIT, ClusterClient.REQUEST_TRIPS);
+    List<NodeRecord> answering = new ArrayList<>();
     for (var answer : NodeRequests.ask(here.bulkPeers(), shortLimit, node -> clocks.ask(node, 0))) {
-      if (answer.answer() != null) {
-        answering.add(answer.target()); // ControlCheck reports the others
+      // ControlCheck and LinkCheck report the others.
+      if (answer.answer() != null && !links.qualityOf(answer.target()).isBad()) {
+        answering.add(answer.target());
       }
     }
     Set<NodeRecord> passingFew = ConcurrentHashMap.newKeySet();
-    int received = 0;
     for (var answer :
         NodeRequests.ask(
             answering, here.links().extend(LIMIT, TRIPS), node -> download(node, passingFew))) {
       NodeRecord node = answer.target();
-      if (answer.answer() != null) {
-        received += answer.answer() ? 1 : 0;
-      } else if (!links.qualityOf(node).isBad()) {
+      if (answer.answer() == null) {
         report(node, passingFew.contains(node), answer.failure(), notes.about(node));
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("received %d KiB from each node tested (%d)".formatted(BYTES >> 10, received));
+      notes.ok(
+          "received %d KiB from each node tested (%d)".formatted(BYTES >> 10, answering.size()));
     }
   }
 
-  /** Returns false without a request where the link is too slow for it. */
   private boolean download(NodeRecord node, Set<NodeRecord> passingFew)
       throws IOException, InterruptedException {
-    if (links.isSlow(node)) {
-      return false;
-    }
     request(node, FEW_BYTES);
     passingFew.add(node);
     request(node, BYTES);

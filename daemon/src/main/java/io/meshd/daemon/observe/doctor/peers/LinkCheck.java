@@ -31,11 +31,13 @@ import java.util.stream.Stream;
  * slow link for a firewall or a busy node.
  */
 public final class LinkCheck implements Check {
-  /** Both bound the probes, which must not fill a narrow uplink themselves. */
+  /** Bounds the probes, which must not fill a narrow uplink themselves. */
   private static final int MOST_NODES = 8;
 
-  private static final int PROBES_PER_BATCH = 64;
-  private static final int MOST_PROBES_TO_A_NODE = 20;
+  /** Probes in each tenth of a second: for all nodes together, and at least for each. */
+  private static final int BATCH = 20;
+
+  private static final int LEAST_BATCH = 8;
 
   /** How long the other checks wait for the first responses. */
   private static final Duration FIRST_RESPONSES = Duration.ofSeconds(3);
@@ -48,14 +50,11 @@ public final class LinkCheck implements Check {
       "look for congestion and errors on that link (`ip -s link`, `mtr`); an upload that fills a router's queue can cause both delay and loss";
 
   private final ExaminedNode here;
-  private final Dataplane dataplane;
   private final Map<NodeRecord, PathMeasurement> measurements;
   private final long deadline;
 
-  private LinkCheck(
-      ExaminedNode here, Dataplane dataplane, Map<NodeRecord, PathMeasurement> measurements) {
+  private LinkCheck(ExaminedNode here, Map<NodeRecord, PathMeasurement> measurements) {
     this.here = here;
-    this.dataplane = dataplane;
     this.measurements = measurements;
     deadline = System.nanoTime() + here.links().extend(LIMIT, 4).toNanos();
   }
@@ -64,7 +63,7 @@ public final class LinkCheck implements Check {
   public static LinkCheck start(ExaminedNode here, Dataplane dataplane)
       throws InterruptedException {
     List<NodeRecord> nodes = choose(here, dataplane.paths());
-    int batch = Math.min(MOST_PROBES_TO_A_NODE, PROBES_PER_BATCH / Math.max(1, nodes.size()));
+    int batch = Math.max(LEAST_BATCH, BATCH / Math.max(1, nodes.size()));
     Map<NodeRecord, PathMeasurement> measurements = new LinkedHashMap<>();
     for (NodeRecord node : nodes) {
       PathMeasurement measurement = dataplane.measurePath(vtep(node), batch);
@@ -83,7 +82,7 @@ public final class LinkCheck implements Check {
         here.others().stream()
             .map(node -> dataplane.roundTrip(vtep(node)))
             .reduce(RoundTrip.NONE, RoundTrip::max);
-    return new LinkCheck(here.over(slowest), dataplane, measurements);
+    return new LinkCheck(here.over(slowest), measurements);
   }
 
   /** The nodes whose links have looked bad lately, and then those that the other checks ask. */
@@ -115,11 +114,6 @@ public final class LinkCheck implements Check {
   /** This node with the round trips of its links, for the other checks. */
   public ExaminedNode here() {
     return here;
-  }
-
-  /** Whether the first responses have shown a slow link. */
-  boolean isSlow(NodeRecord node) {
-    return dataplane.roundTrip(vtep(node)).time().compareTo(PathQuality.SLOW) >= 0;
   }
 
   /** Waits for the measurement of a link; unknown if it was not measured, or is silent. */

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /**
  * Leaves one finding for each bad link. Both of its ends report it, and a node's bad uplink shows
- * in the links to all other nodes.
+ * in the links to all other nodes. Nodes with the same bad links are one site, behind one uplink.
  */
 public final class LinkFindings {
   private static final int MOST_NAMES = 5;
@@ -38,10 +38,17 @@ public final class LinkFindings {
               neighbors.entrySet(),
               Comparator.comparingInt(
                       (Map.Entry<String, Set<String>> node) -> node.getValue().size())
-                  .thenComparing(node -> !node.getKey().equals(asker)));
-      List<Finding> own = links.stream().filter(link -> touches(link, hub.getKey())).toList();
+                  .thenComparing(node -> node.getValue().contains(asker)));
+      List<String> site =
+          neighbors.keySet().stream()
+              .filter(node -> hub.getValue().equals(neighbors.get(node)))
+              .toList();
+      List<Finding> own =
+          links.stream()
+              .filter(link -> site.stream().anyMatch(node -> touches(link, node)))
+              .toList();
       links.removeAll(own);
-      merged.add(summary(hub.getKey(), hub.getValue(), own));
+      merged.add(summary(site, List.copyOf(hub.getValue()), own));
     }
     return merged;
   }
@@ -59,28 +66,31 @@ public final class LinkFindings {
     return link.node().equals(node) || peer(link).equals(node);
   }
 
-  /** Keeps a finding of loss if there is one, as it has both figures, and else the hub's own. */
-  private static Finding summary(String hub, Set<String> neighbors, List<Finding> links) {
+  /** Keeps a finding of loss if there is one, as it has both figures, and else the site's own. */
+  private static Finding summary(List<String> site, List<String> neighbors, List<Finding> links) {
     Finding shown =
         Collections.max(
             links,
             Comparator.comparing((Finding link) -> link.is(FindingCode.PACKET_LOSS))
-                .thenComparing(link -> link.node().equals(hub)));
-    List<String> others = neighbors.stream().filter(node -> !touches(shown, node)).toList();
-    String names = String.join(", ", others.subList(0, Math.min(MOST_NAMES, others.size())));
-    String more =
-        others.size() > MOST_NAMES ? " and %d more".formatted(others.size() - MOST_NAMES) : "";
+                .thenComparing(link -> site.contains(link.node())));
     return Finding.of(
         shown.node(),
         shown.check(),
         shown.result(),
         shown.is(FindingCode.PACKET_LOSS) ? FindingCode.PACKET_LOSS : FindingCode.LINK_SLOW,
-        Finding.subjectOf(hub),
+        Finding.subjectOf(site.contains(shown.node()) ? shown.node() : peer(shown)),
         shown.ports(),
-        others.isEmpty()
+        site.size() + neighbors.size() <= 2
             ? shown.text()
-            : "%s; this also affects traffic between %s and %s%s"
-                .formatted(shown.text(), hub, names, more),
+            : "%s; this affects all traffic of %s with %s"
+                .formatted(shown.text(), names(site), names(neighbors)),
         shown.mend());
+  }
+
+  private static String names(List<String> nodes) {
+    int more = nodes.size() - MOST_NAMES;
+    return more <= 0
+        ? String.join(", ", nodes)
+        : "%s and %d more".formatted(String.join(", ", nodes.subList(0, MOST_NAMES)), more);
   }
 }

@@ -37,11 +37,22 @@ class LinkFindingsTest {
   }
 
   @Test
+  void linkBetweenTwoSitesMakesOneFindingAboutTheFarSite() {
+    assertEquals(
+        List.of("link_slow node/n3: n3 to n1; this affects all traffic of n3, n4 with n1, n2"),
+        merged(
+            link("n1", "n4", LINK_SLOW),
+            link("n2", "n3", LINK_SLOW),
+            link("n3", "n1", LINK_SLOW),
+            link("n4", "n2", LINK_SLOW)));
+  }
+
+  @Test
   void badUplinkMakesOneFindingAboutItsNode() {
     assertEquals(
         List.of(
             "vxlan_unreachable node/n5: n1 to n5",
-            "link_slow node/n3: n3 to n1; this also affects traffic between n3 and n2, n4",
+            "link_slow node/n3: n3 to n1; this affects all traffic of n3 with n1, n2, n4",
             "packet_loss node/n2: n1 to n2"),
         merged(
             link("n1", "n3", LINK_SLOW),
