@@ -134,6 +134,8 @@ final class SlowLinksTest {
   void nodesWithoutTheLabelUseAllTasksAndDoctorSaysSo() {
     new PortClient(cluster, SITE_PORT).awaitPages(NODES, 20, 2);
     assertOnlyFinding("label_ignored service/site: .* without the label zone: n1, n2, n3");
+    String warnings = cluster.meshctl("n1", "service", "update", "-d", "site").err();
+    assertTrue(warnings.contains("no effect until nodes have the label zone"), warnings);
   }
 
   @Test
@@ -151,6 +153,8 @@ final class SlowLinksTest {
                   assertEquals(
                       Set.of(node.equals("n3") ? "n3" : "n2"), servingNodes(node, caller)));
     }
+    String trace = cluster.meshctl(List.of("trace", "client", "n3:" + SITE_PORT));
+    assertTrue(trace.contains("the only backend at this node's site (zone=b)"), trace);
   }
 
   @Test

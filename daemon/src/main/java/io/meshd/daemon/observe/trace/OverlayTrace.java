@@ -61,7 +61,7 @@ final class OverlayTrace {
                   packet.destination(),
                   chosen,
                   sent.destination(),
-                  TraceRun.how(run.named(sent.backends()), sent.byClient(), "flows")),
+                  run.how(nodeId, run.named(sent.backends()), sent.byClient(), "flows")),
           run.named(sent.backends()));
     } else if (sent.service() != null && !POLICY_DENIED.equals(sent.dropped())) {
       run.hop(

@@ -171,15 +171,8 @@ final class TraceRun {
     return Objects.requireNonNullElse(backend.name(), backend.id());
   }
 
-  static String how(List<Candidate> backends, boolean byClient, String what) {
-    if (backends.size() == 1) {
-      return "the only backend";
-    }
-    if (backends.stream().filter(one -> !one.draining() && !one.ejected()).count() == 1) {
-      return "the only backend that is not draining or ejected";
-    }
-    return byClient
-        ? "by a hash of the client's address"
-        : "the one of two candidates with fewer open " + what;
+  /** Says why this node has chosen its backend. */
+  String how(String nodeId, List<Candidate> backends, boolean byClient, String what) {
+    return new BackendChoice(state, nodeId, byClient, what).explain(backends);
   }
 }

@@ -337,7 +337,7 @@ final class Tracer {
                 TraceRun.nameOf(chosen),
                 chosen.address(),
                 found.targetPort(),
-                TraceRun.how(backends, found.byClient(), "connections"),
+                run.how(node.id(), backends, found.byClient(), "connections"),
                 seenAddress(found),
                 fallback == null ? "" : " (" + fallback + ")"),
         backends);

@@ -8,6 +8,7 @@ import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeLabels;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SiteLabel;
 import io.meshd.daemon.state.SpreadPreferences;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,13 @@ final class PlacementWarnings {
 
   static List<String> of(Services.ServiceSpec spec, ClusterState state) {
     List<String> warnings = new ArrayList<>(ofPreferences(spec));
+    SiteLabel site = SiteLabel.of(ServiceSpecs.balancing(spec));
+    if (site != null
+        && state.nodes().values().stream().allMatch(node -> site.siteOf(node).isEmpty())) {
+      warnings.add(
+          "endpoint-prefer-same has no effect until nodes have the label %s: it takes the key of a node label, such as zone"
+              .formatted(site.name()));
+    }
     for (EngineFeature feature : EngineFeature.values()) {
       if (!feature.isUsedBy(EgressPolicy.template(spec))) {
         continue;

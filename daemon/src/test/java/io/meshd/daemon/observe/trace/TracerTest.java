@@ -208,7 +208,9 @@ class TracerTest {
     Traces.Candidate one =
         new Traces.Candidate("t1", null, "", 100, 100, 0, false, true, false, true);
 
-    assertEquals("the only backend", TraceRun.how(List.of(one), false, "flows"));
+    assertEquals(
+        "the only backend",
+        new BackendChoice(cluster.state(), "n1", false, "flows").explain(List.of(one)));
   }
 
   /** Hostnames such as n1 begin one ID in a thousand, and a cluster keeps many old tasks. */
