@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.meshd</groupId>
   <artifactId>meshd-parent</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>meshd</name>
   <description>Overlay networks, service names and a routing mesh for containers, in userspace</description>
