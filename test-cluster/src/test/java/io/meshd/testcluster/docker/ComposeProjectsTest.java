@@ -88,9 +88,10 @@ class ComposeProjectsTest {
       volumes: {files: {}}
       """;
 
+  /** The limits are those of process 1: runc before 1.1.13 can get them wrong for an exec. */
   private static final String SEEN_INSIDE =
       """
-      env | grep -v HOSTNAME | sort; id; pwd; ulimit -a; ulimit -Ha
+      env | grep -v HOSTNAME | sort; id; pwd; cat /proc/1/limits
       grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/1/status; cat /proc/sys/net/core/somaxconn
       grep -E ' /(mnt/|dev/shm)' /proc/mounts | cut -d' ' -f2-4 | sort; grep printer /etc/hosts
       for file in /run/secrets/* /mnt/files/*; do echo $file; cat $file 2>&1; done

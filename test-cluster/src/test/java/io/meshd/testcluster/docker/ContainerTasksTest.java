@@ -35,6 +35,9 @@ import org.junit.jupiter.api.Test;
  */
 @Scenario
 class ContainerTasksTest {
+  /** Prints the limit of process 1: runc before 1.1.13 can get it wrong for an exec. */
+  private static final String OPEN_FILES = "awk '/open files/ {print $4}' /proc/1/limits";
+
   private static final List<String> NODES = List.of("n1", "n2");
 
   /** Prefix of images in a registry whose port refuses connections at once. */
@@ -618,7 +621,7 @@ class ContainerTasksTest {
         sh(
                 task,
                 "echo $(hostname) $WHERE $(id -u) $(pwd)"
-                    + " $(cat /proc/sys/net/ipv4/ip_default_ttl) $(ulimit -n)")
+                    + " $(cat /proc/sys/net/ipv4/ip_default_ttl) $(%s)".formatted(OPEN_FILES))
             .strip());
     assertTrue(sh(task, "cat /etc/hosts").contains("192.0.2.77\telsewhere"));
     assertTrue(sh(task, "touch /scratch/x; touch /y 2>&1 || true").contains("Read-only"));
@@ -712,7 +715,8 @@ class ContainerTasksTest {
     String numbers =
         sh(
             task,
-            "cat /proc/sys/net/ipv4/ip_default_ttl; ulimit -n; grep ^Groups: /proc/self/status");
+            "cat /proc/sys/net/ipv4/ip_default_ttl; %s; grep ^Groups: /proc/self/status"
+                .formatted(OPEN_FILES));
     assertTrue(numbers.matches("(?s)78\\s+1001\\s+Groups:\\s+7\\b.*"), numbers);
     assertTrue(sh(task, "cat /etc/resolv.conf").contains("some.test"));
     String dropped = inspect(task, "{{.HostConfig.CapDrop}}");
