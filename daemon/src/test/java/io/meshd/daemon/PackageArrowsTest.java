@@ -20,6 +20,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
+import io.meshd.dataplane.RoundTrip;
 import io.meshd.ipam.AddressSet;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
@@ -294,8 +295,8 @@ class PackageArrowsTest {
   }
 
   /**
-   * Everybody may use the types of single addresses: control checks that VXLAN can reach a new
-   * node.
+   * Everybody may use the types of single addresses and of a round trip: control checks that VXLAN
+   * can reach a new node, and every time limit between nodes allows for their link.
    */
   @Test
   void onlyForwardingReconcileAndObserveUseDataplane() {
@@ -310,7 +311,7 @@ class PackageArrowsTest {
         .should()
         .dependOnClassesThat(
             resideInAPackage("io.meshd.dataplane")
-                .and(not(belongToAnyOf(IpAddress.class, Ipv6Address.class))))
+                .and(not(belongToAnyOf(IpAddress.class, Ipv6Address.class, RoundTrip.class))))
         .check(CLASSES);
   }
 

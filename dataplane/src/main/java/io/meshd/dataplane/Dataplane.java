@@ -1,7 +1,6 @@
 package io.meshd.dataplane;
 
 import io.meshd.dataplane.sys.AesGcm;
-import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -36,7 +36,7 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.container.ContainerSocket;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.meshd.dataplane.vxlan;
 
 import io.meshd.dataplane.PathQuality;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.LongConsumer;

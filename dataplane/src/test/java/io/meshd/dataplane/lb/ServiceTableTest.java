@@ -14,7 +14,7 @@ import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import io.meshd.dataplane.wire.TcpHeader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -6,7 +6,7 @@ import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
+import io.meshd.dataplane.RoundTrip;
 import io.meshd.dataplane.lb.Ejection;
-import io.meshd.dataplane.sys.thread.RoundTrip;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.meshd.daemon.network.peers;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

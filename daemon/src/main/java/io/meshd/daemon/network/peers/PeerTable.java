@@ -5,7 +5,7 @@ import io.meshd.daemon.network.peers.PeerFacts.Life;
 import io.meshd.daemon.network.peers.PresenceCodec.BackendRecord;
 import io.meshd.daemon.network.peers.PresenceCodec.Place;
 import io.meshd.daemon.state.RecordMap;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import io.meshd.gossip.GossipListener;
 import io.meshd.gossip.MemberStatus;
 import io.meshd.gossip.wire.Bytes;

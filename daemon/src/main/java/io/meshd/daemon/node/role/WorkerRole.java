@@ -19,7 +19,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -35,7 +35,7 @@ import io.meshd.daemon.observe.doctor.peers.LinkFindings;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Clock;

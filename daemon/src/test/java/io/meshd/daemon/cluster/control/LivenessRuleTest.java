@@ -15,7 +15,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

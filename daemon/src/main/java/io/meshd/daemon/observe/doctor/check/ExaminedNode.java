@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.doctor.check;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;

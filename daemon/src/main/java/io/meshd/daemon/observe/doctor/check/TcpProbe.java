@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.doctor.check;
 
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

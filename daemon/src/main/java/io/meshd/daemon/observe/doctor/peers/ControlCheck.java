@@ -11,7 +11,7 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -8,7 +8,7 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck.Reached;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;

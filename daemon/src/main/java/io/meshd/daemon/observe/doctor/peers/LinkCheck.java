@@ -10,7 +10,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
 import io.meshd.dataplane.PathQuality;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -8,7 +8,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck.Reached;
-import io.meshd.dataplane.sys.thread.RoundTrip;
+import io.meshd.dataplane.RoundTrip;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Map;

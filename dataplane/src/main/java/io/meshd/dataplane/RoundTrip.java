@@ -1,4 +1,4 @@
-package io.meshd.dataplane.sys.thread;
+package io.meshd.dataplane;
 
 import java.time.Duration;
 
