@@ -127,13 +127,17 @@ class VanishedPeerTest {
   }
 
   private void cutClient(Ends ends) throws IOException {
-    namespaces.nftInHost(
-        "add rule ip t in tcp dport %d drop".formatted(ends.client.socket().getLocalPort()));
+    namespaces.nftInHost(drop(ends.client.socket().getLocalPort()));
   }
 
   private void cutTask(Ends ends) throws IOException {
-    namespaces.nftInNode(
-        "add rule ip t in tcp sport %d drop".formatted(ends.server.socket().getPort()));
+    namespaces.nftInNode(drop(ends.server.socket().getPort()));
+  }
+
+  /** In both directions: a peer whose retransmissions still arrive has not vanished. */
+  private static String drop(int port) {
+    return "add rule ip t in tcp sport %d drop; add rule ip t in tcp dport %d drop"
+        .formatted(port, port);
   }
 
   /** Writes until the buffers are full, and returns the number of bytes. */
