@@ -5,6 +5,7 @@ import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.daemon.host.socket.ListeningPort;
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -61,8 +62,41 @@ public record DockerUserDenial(boolean certain, boolean everybody, String text) 
                 new IptablesWalk(table, packet, anybody),
                 table.iptables());
         if (denial != null) {
-          found.merge(port, denial, (first, next) -> first.certain ? first : next);
+          found.merge(port, denial, DockerUserDenial::surer);
         }
+      }
+    }
+    return found;
+  }
+
+  static DockerUserDenial surer(DockerUserDenial first, DockerUserDenial next) {
+    return first.certain ? first : next;
+  }
+
+  /** Those of the ingress ports that are closed to the client because it uses IPv6. */
+  static Map<ListeningPort, DockerUserDenial> ofIpv6(
+      Ipv4OnlyPorts ipv4Only,
+      InetAddress client,
+      Collection<ListeningPort> ports,
+      @Nullable Path netns)
+      throws IOException {
+    if (!(client instanceof Inet6Address) || ipv4Only.all().isEmpty()) {
+      return Map.of();
+    }
+    String device = deviceTo(client.getHostAddress(), netns);
+    if (device.equals("lo")) {
+      return Map.of();
+    }
+    boolean certain = !device.isEmpty();
+    List<String> closed =
+        (certain ? ipv4Only.on(device) : ipv4Only.all()).stream().map(String::valueOf).toList();
+    String text =
+        "meshd %s IPv6 clients, because DOCKER-USER restricts the port for IPv4 and has no rule for it in ip6tables"
+            .formatted(certain ? "drops" : "may drop");
+    Map<ListeningPort, DockerUserDenial> found = new LinkedHashMap<>();
+    for (ListeningPort port : ports) {
+      if (closed.contains(port.toString())) {
+        found.put(port, new DockerUserDenial(certain, false, text));
       }
     }
     return found;

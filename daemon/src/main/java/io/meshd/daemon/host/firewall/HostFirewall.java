@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -75,6 +76,9 @@ public final class HostFirewall implements AutoCloseable {
 
   /** Whether DOCKER-USER denied anything at the last update, or may have. */
   private volatile boolean denying = true;
+
+  /** As of the last update. */
+  private volatile Ipv4OnlyPorts ipv4Only = Ipv4OnlyPorts.NONE;
 
   private volatile boolean needsBridgeFilter;
 
@@ -231,9 +235,14 @@ public final class HostFirewall implements AutoCloseable {
   /** Those of the ingress ports that DOCKER-USER closes, or may close, to a client. */
   public Map<ListeningPort, DockerUserDenial> denials(InetAddress client, List<ListeningPort> asked)
       throws IOException {
-    return asked.isEmpty() || (!denying && revision().equals(checked))
-        ? Map.of()
-        : DockerUserDenial.find(read(program, netns), client, asked, Map.of());
+    if (asked.isEmpty() || (!denying && revision().equals(checked))) {
+      return Map.of();
+    }
+    var found =
+        new LinkedHashMap<>(DockerUserDenial.find(read(program, netns), client, asked, Map.of()));
+    DockerUserDenial.ofIpv6(ipv4Only, client, asked, netns)
+        .forEach((port, denial) -> found.merge(port, denial, DockerUserDenial::surer));
+    return found;
   }
 
   /** Like {@link #denials}, for host-mode ports with the address and port of their tasks. */
@@ -344,9 +353,9 @@ public final class HostFirewall implements AutoCloseable {
     }
     denying = !denyingFamilies.isEmpty();
     if (wanted != null) {
-      tables.ensure(
-          Table.INGRESS,
-          IngressFilter.guard(wanted, denyingFamilies, Ipv4OnlyPorts.of(chains, wanted)));
+      Ipv4OnlyPorts closed = Ipv4OnlyPorts.of(chains, wanted);
+      tables.ensure(Table.INGRESS, IngressFilter.guard(wanted, denyingFamilies, closed));
+      ipv4Only = closed;
     }
     filtered = wanted;
   }

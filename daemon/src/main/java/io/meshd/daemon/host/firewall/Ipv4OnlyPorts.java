@@ -19,6 +19,8 @@ import java.util.stream.Collectors;
  *     or + for all. The first entry that matches applies
  */
 record Ipv4OnlyPorts(Map<String, List<ListeningPort>> byDevice) {
+  static final Ipv4OnlyPorts NONE = new Ipv4OnlyPorts(Map.of());
+
   private static final Comparator<String> SPECIFIC_FIRST =
       Comparator.comparing((String device) -> device.endsWith("+"))
           .thenComparingInt(device -> -device.length())
@@ -31,7 +33,7 @@ record Ipv4OnlyPorts(Map<String, List<ListeningPort>> byDevice) {
             .map(UnlistedClient::new)
             .toList();
     if (clients.isEmpty()) {
-      return new Ipv4OnlyPorts(Map.of());
+      return NONE;
     }
     Set<String> overIpv4 =
         ports.stream()
@@ -55,6 +57,19 @@ record Ipv4OnlyPorts(Map<String, List<ListeningPort>> byDevice) {
               .toList());
     }
     return new Ipv4OnlyPorts(byDevice);
+  }
+
+  /** The ports that are closed on an interface. */
+  List<ListeningPort> on(String device) {
+    for (var entry : byDevice.entrySet()) {
+      String name = entry.getKey();
+      if (name.endsWith("+")
+          ? device.startsWith(name.substring(0, name.length() - 1))
+          : device.equals(name)) {
+        return entry.getValue();
+      }
+    }
+    return List.of();
   }
 
   /** The ports that are closed on any interface. */

@@ -42,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  * except the probes of {@link UnderlayPath}.
  *
  * <p>Limit: Of the host's firewall, {@code trace} reads only {@code DOCKER-USER}, and only for
- * ingress ports. It does not show that a rule for IPv4 alone also closes the port to IPv6 clients.
- * Workaround: Run {@code meshctl doctor}, which reports such a rule.
+ * ingress ports. Workaround: Run {@code meshctl doctor}, which also examines the other chains.
  */
 public final class NodeTrace {
   /** The reason of a trace that ends at a port whose tc filter or device is out of order. */

@@ -331,10 +331,15 @@ class DockerUserChainTest {
     FirewallFinding warning = onlyFinding();
     assertFalse(warning.error());
     assertTrue(warning.text().contains("drops IPv6 clients for ingress port 5432"), warning.text());
+    assertEquals(Set.of("5432/tcp denied", "5432/udp denied"), Set.copyOf(denials("2001:db8::2")));
+    assertEquals(Set.of("5432/tcp maybe", "5432/udp maybe"), Set.copyOf(denials("2001:db8:9::9")));
+    assertEquals(List.of(), denials("2001:db8::1"), "the host itself");
+    assertEquals(List.of(), denials("198.51.100.2"));
 
     node.sh("ip6tables -A DOCKER-USER -m conntrack --ctorigdstport 5432 -j RETURN");
     bridges.restoreRules();
     assertOpen(client, DATABASE);
+    assertEquals(List.of(), denials("2001:db8::2"));
     assertEquals(List.of(), bridges.firewall().review());
   }
 
