@@ -5,6 +5,7 @@ import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
 import io.meshd.api.UpdateState;
 import io.meshd.ipam.Ipv4;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -171,6 +172,23 @@ public record ServiceRecord(
    */
   public Services.@Nullable ServiceSpec rollbackSpec() {
     return rolledBack() && spec.equals(previousSpec) ? null : previousSpec;
+  }
+
+  /**
+   * Whether a rollback leads back to the tasks that still run. After a second update it does not,
+   * because it restores the spec of the first.
+   *
+   * @param tasks may include those of other services
+   */
+  public boolean rollbackUndoesUpdate(Collection<TaskRecord> tasks) {
+    if (previousSpec == null
+        || (previousSpecVersion == specVersion
+            && previousSpec.taskTemplate().equals(spec.taskTemplate()))) {
+      return false;
+    }
+    return tasks.stream()
+        .filter(task -> task.serviceId().equals(id) && task.running())
+        .allMatch(task -> isUpToDate(task) || task.specVersion() == previousSpecVersion);
   }
 
   public boolean updateIs(UpdateState state) {

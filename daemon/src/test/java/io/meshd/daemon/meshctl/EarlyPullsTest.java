@@ -150,11 +150,12 @@ class EarlyPullsTest extends MeshctlOnSimulation {
     assertEquals("3/0/0", spread("web"));
   }
 
-  @Test
-  void repeatedDeployAdvisesNoRollbackToTheSameImage() {
+  @ParameterizedTest
+  @ValueSource(strings = {"new", "newer"})
+  void secondFailedDeployAdvisesNoRollbackToTheFirst(String image) {
     givenStack(web("old", "pause"));
     imageIsOnlyOn();
     givenStack(web("new", "pause"));
-    deploy(web("new", "pause")).assertFails("deploy their spec again");
+    deploy(web(image, "pause")).assertFails("deploy their spec again");
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Collections;
@@ -77,6 +78,18 @@ class ServiceRollbackTest extends MeshctlOnSimulation {
     assertEquals("verify: Service converged", lines.getLast());
     assertRolledBackTo("v1", 2);
     assertEquals(1, running("web").stream().filter(before::contains).count());
+  }
+
+  @Test
+  void doctorAdvisesNoRollbackToAnotherFailedUpdate() {
+    givenService("web", SLOW, "v1");
+    run(FAILING_UPDATE + "pause").assertFails();
+    assertTrue(findings().contains("service rollback web"), findings());
+
+    run("service update --args exit=2 web").assertFails();
+    assertEquals(List.of("v1"), runningScripts("web"));
+    assertTrue(findings().contains("its update is paused"), findings());
+    assertFalse(findings().contains("service rollback web"), findings());
   }
 
   @Test

@@ -90,14 +90,10 @@ final class EarlyPulls {
 
   /** Follows a {@link #failure}. */
   String advice() {
-    Services.ServiceSpec previous = service.previousSpec();
-    // After a repeated deploy, a rollback leads to the same spec.
-    boolean repeated =
-        previous != null && previous.taskTemplate().equals(service.spec().taskTemplate());
     return "; the old tasks keep running: correct the service, or "
-        + (repeated
-            ? "deploy their spec again"
-            : "run `meshctl service rollback " + service.name() + "`");
+        + (service.rollbackUndoesUpdate(state.tasks().values())
+            ? "run `meshctl service rollback " + service.name() + "`"
+            : "deploy their spec again");
   }
 
   private boolean needsNoPull(NodeRecord node) {

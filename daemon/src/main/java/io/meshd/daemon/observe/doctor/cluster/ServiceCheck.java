@@ -109,11 +109,12 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           "%s; then run it again with `meshctl service update --force %s`, or remove it"
               .formatted(logs, name));
     }
-    reportUpdate(condition, tasks, notes);
+    reportUpdate(condition, state, tasks, notes);
   }
 
   /** {@code tasks}: the command that lists them. */
-  private static void reportUpdate(ServiceCondition condition, String tasks, Notes notes) {
+  private static void reportUpdate(
+      ServiceCondition condition, ClusterState state, String tasks, Notes notes) {
     String name = condition.service().name();
     BlockedUpdate blocked = condition.blockedUpdate();
     if (blocked != null) {
@@ -134,6 +135,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     }
     if (update != null && update.paused()) {
       boolean rollback = update.is(UpdateState.ROLLBACK_PAUSED);
+      boolean undoable = condition.service().rollbackUndoesUpdate(state.tasks().values());
       notes.warning(
           FindingCode.UPDATE_PAUSED,
           "service %s: its %s is paused (%s)"
@@ -141,7 +143,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           "%scorrect the service with `meshctl service update`%s"
               .formatted(
                   noImage == null ? "see " + tasks + "; then " : "",
-                  rollback || noImage != null
+                  rollback || noImage != null || !undoable
                       ? ""
                       : ", or run `meshctl service rollback " + name + "`"));
     }
