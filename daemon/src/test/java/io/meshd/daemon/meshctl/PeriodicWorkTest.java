@@ -1,6 +1,7 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,13 @@ class PeriodicWorkTest extends MeshctlOnSimulation {
     assertEquals(3, runs());
     deploy(file.formatted("v2")).assertPrints("s_report: 3/3 complete");
     assertEquals(6, runs());
+  }
+
+  @Test
+  void doctorCountsTheDelayInTheInterval() {
+    givenService("report", FLAGS, "exit=0");
+    pass(2100);
+    assertTrue(findings().contains("restarts about every 10 minutes"), findings());
   }
 
   private void assertNextRunIsOnTime() {

@@ -138,8 +138,13 @@ final class Replicas {
       return Optional.empty();
     }
     Instant last = time(ended.getFirst().updatedAt());
+    Instant first = time(ended.getLast().createdAt());
+    // The first figure lacks one restart delay, and the second the life of the newest task.
     Duration interval =
-        Duration.between(time(ended.getLast().createdAt()), last).dividedBy(ended.size());
+        Comparators.max(
+            Duration.between(first, last).dividedBy(ended.size()),
+            Duration.between(first, time(ended.getFirst().createdAt()))
+                .dividedBy(ended.size() - 1L));
     if (interval.compareTo(RARE) > 0 || last.plus(interval.multipliedBy(2)).isBefore(now)) {
       return Optional.empty();
     }
