@@ -227,7 +227,8 @@ final class ClusterCheckup {
                 .formatted(status(node), cause.observation(node), failed.failure()),
             cause.fix(node, "the managers")
                 + (perhapsGone
-                    ? "; if it is permanently gone, run `meshctl node rm --force`"
+                    ? "; if it is permanently gone, run `meshctl node rm --force %s`"
+                        .formatted(node.hostname())
                     : ""));
   }
 
