@@ -22,8 +22,8 @@ final class CostBound {
   private Map<String, ServiceRecord> counted = RecordMap.empty();
   private Cost sum = Cost.NONE;
 
-  /** Only nodes, whose number is all that a service's own cost depends on. */
-  private ClusterState nodes = ClusterState.empty();
+  /** The number of nodes is all that a service's own cost depends on. */
+  private int nodes;
 
   /** {@code wildcards}: rules that may match every other service and endpoint. */
   private record Cost(long bytes, long listeners, long floatingIps, long wildcards) {
@@ -56,8 +56,9 @@ final class CostBound {
   }
 
   private void follow(ClusterState state) {
-    if (state.presentNodes().size() != nodes.presentNodes().size()) {
-      nodes = nodes.with(state.nodes(), nodes.tasks(), nodes.endpoints());
+    int present = state.presentNodes().size();
+    if (present != nodes) {
+      nodes = present;
       counted = RecordMap.empty();
       sum = Cost.NONE;
     }
@@ -72,7 +73,7 @@ final class CostBound {
   }
 
   private Cost of(ServiceSpec spec) {
-    NodeCost own = new NodeCost(nodes, List.of(spec));
+    NodeCost own = new NodeCost(nodes, List.of(), List.of(spec));
     ServiceAccess access = ServiceAccess.of(spec);
     long wildcards =
         access == null ? 0 : access.rules().stream().filter(rule -> rule.contains("*")).count();

@@ -62,13 +62,16 @@ final class NodeCost {
    * @param specs valid ones with IDs as networks, in place of the state's services
    */
   NodeCost(ClusterState state, Collection<ServiceSpec> specs) {
+    this(state.presentNodes().size(), state.endpoints().values(), specs);
+  }
 
-    nodes = state.presentNodes().size();
+  NodeCost(int nodes, Collection<EndpointRecord> endpoints, Collection<ServiceSpec> specs) {
+    this.nodes = nodes;
     for (ServiceSpec spec : specs) {
       ServiceSpecs.networks(spec)
           .forEach(on -> members(on.target()).add(AllowRule.Kind.SERVICE, spec.name()));
     }
-    for (EndpointRecord endpoint : state.endpoints().values()) {
+    for (EndpointRecord endpoint : endpoints) {
       members(endpoint.attachment().networkId())
           .add(
               endpoint.container() == null ? AllowRule.Kind.ENDPOINT : AllowRule.Kind.CONTAINER,
