@@ -30,6 +30,7 @@ upgrade_scenario() {
   step open_connections n2 n3
   step upgrade_workers
   step check_open_connections
+  step convert_project
   step check_readme_services
   step check_client_address
 }
@@ -75,9 +76,8 @@ running_tasks() {
   manager service ps --filter desired-state=running --format '{{.ID}} {{.Name}} {{.Node}}' "${services[@]}" | sort
 }
 
-# The first service is shop_cache, or cache with the README of 0.6.
 services_have_replicas() {
-  prints 'cache 1/1 shop_web 2/2 web 2/2' sh -c 'echo "$0" | sort | xargs' \
+  prints 'shop_cache 1/1 shop_web 2/2 web 2/2' sh -c 'echo "$0" | sort | xargs' \
     "$(manager service ls --format '{{.Name}} {{.Replicas}}')"
 }
 
@@ -94,10 +94,12 @@ prepare_readme() {
   mkdir -p "$RUN/files/$release"
   (cd "$TC/.." && exec 9>"$TC/target/release.lock" && flock 9 &&
     eval "$(readme_blocks sh | head -n 1)" && cp "$release"/* "$RUN/files/$release")
-  cluster_blocks yaml | tee "$RUN/files/stack.yml" >"$RUN/files/compose.yaml" # the README of 0.6 has a stack file
+  cluster_blocks yaml >"$RUN/files/compose.yaml"
   make_images
   CACHES=
   if [ "$SCENARIO" = upgrade ]; then cp "$(previous_package)" "$RUN/files/previous.deb"; fi
+  # The README needs a newer Compose than Debian 12 has.
+  if [ "$GUEST" = debian12 ]; then cp "$("$TC/lib/conda-unpack" docker-compose)/bin/docker-compose" "$RUN/files"; fi
   if wants_host_caches; then CACHES=$(host_caches "$TC/../daemon/package/target/dist/tree"); fi
   make_files_disk
 
@@ -111,6 +113,7 @@ prepare_readme() {
 
 prepare_guest() {
   guest 'mount -r /dev/vdb /mnt && docker load --input /mnt/nginx.tar && docker load --input /mnt/redis.tar'
+  [ "$GUEST" != debian12 ] || guest install /mnt/docker-compose /usr/local/bin
   # Docker does not work while networkd manages every Ethernet device.
   [ "$GUEST" != debian12 ] || guest 'sed -i s/Type=ether/Name=en*/ /etc/systemd/network/80-wired.network && networkctl reload'
 }
@@ -210,4 +213,13 @@ upgrade_workers() {
   done
   eventually services_have_replicas
   [ "$(running_tasks)" = "$before" ] || die "the upgrade replaced tasks:"$'\n'"$before"$'\nbecame\n'"$(running_tasks)"
+}
+
+# As the release notes ask of a project of 0.7.
+convert_project() {
+  local before after
+  before=$(running_tasks | grep shop_cache)
+  guest 'cd /mnt && meshctl stack deploy --compose --convert shop'
+  after=$(running_tasks | grep shop_cache)
+  [[ $after != "$before" && ${after#* } = "${before#* }" ]] || die "expected a new task on the same node: $before became $after"
 }
