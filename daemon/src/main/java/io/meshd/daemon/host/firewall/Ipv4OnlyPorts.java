@@ -62,10 +62,7 @@ record Ipv4OnlyPorts(Map<String, List<ListeningPort>> byDevice) {
   /** The ports that are closed on an interface. */
   List<ListeningPort> on(String device) {
     for (var entry : byDevice.entrySet()) {
-      String name = entry.getKey();
-      if (name.endsWith("+")
-          ? device.startsWith(name.substring(0, name.length() - 1))
-          : device.equals(name)) {
+      if (DockerUserView.names(entry.getKey(), device)) {
         return entry.getValue();
       }
     }
