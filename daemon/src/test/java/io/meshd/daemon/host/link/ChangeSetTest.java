@@ -72,6 +72,35 @@ class ChangeSetTest {
     assertTrue(ip(netns, "link", "show", "br1").contains("br1"));
   }
 
+  /** A new daemon configures the devices of running tasks again. */
+  @Test
+  void configuringDeviceAgainKeepsItsNeighbours() throws Exception {
+    var netns = scratch.make("a");
+    var other = scratch.make("b");
+    new IpChanges().addVeth("v1", 1400, "v2", other).apply(netns);
+    new IpChanges().up("v2").apply(other);
+    IpChanges configure =
+        new IpChanges()
+            .mac("v1", "02:42:0A:01:00:01")
+            .mtu("v1", 1400)
+            .gsoMaxSegments("v1", 17)
+            .up("v1")
+            .address("v1", "10.1.0.1/16", AddressOption.BROADCAST);
+    configure.apply(netns);
+    Ipv6Interface.configure(netns, "v1", "fd00:9::1/64");
+    new IpChanges().neighbour("v1", "fd00:9::7", "02:42:0a:01:00:07").apply(netns);
+    ip(netns, "neighbour add 10.1.0.8 lladdr 02:42:0a:01:00:08 dev v1 nud stale".split(" "));
+
+    configure.apply(netns);
+    Ipv6Interface.configure(netns, "v1", "fd00:9::1/64");
+
+    assertEquals(
+        List.of(
+            "10.1.0.8 dev v1 lladdr 02:42:0a:01:00:08 STALE",
+            "fd00:9::7 dev v1 lladdr 02:42:0a:01:00:07 PERMANENT"),
+        ip(netns, "neighbour", "show").lines().map(String::strip).sorted().toList());
+  }
+
   @Test
   void changesCanBeRepeated() throws Exception {
     var netns = scratch.make("a");

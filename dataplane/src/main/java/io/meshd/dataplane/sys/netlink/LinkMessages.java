@@ -158,8 +158,14 @@ public record LinkMessages(NetlinkSocket socket) {
     socket.change(SET, 0, NetlinkAttributes.ints(0, index(device), 0, 0), attribute(NAME, name));
   }
 
+  /**
+   * Sets the address, unless the device has it. Linux would flush the device's neighbours even
+   * then, the permanent ones too.
+   */
   public void mac(String device, String mac) throws IOException {
-    set(device, attribute(ADDRESS, HexFormat.ofDelimiter(":").parseHex(mac)));
+    if (!get(device).mac().equalsIgnoreCase(mac)) {
+      set(device, attribute(ADDRESS, HexFormat.ofDelimiter(":").parseHex(mac)));
+    }
   }
 
   public void mtu(String device, int mtu) throws IOException {
