@@ -14,7 +14,7 @@ public sealed interface Progress {
   /** Most tasks that get a line of their own. */
   int MAX_BARS = 20;
 
-  /** Longest part of a task's error that is shown. */
+  /** Longest part of a task's error that a terminal shows, where a line must not wrap. */
   int ERROR_WIDTH = 75;
 
   /**
@@ -39,7 +39,8 @@ public sealed interface Progress {
   default void show(String name, Tasks.Task task, int last) {
     String error = task.status().err();
     if (error != null && !error.isEmpty()) {
-      show(name, HumanText.ellipsis(error.replace('\n', ' '), ERROR_WIDTH));
+      String line = error.replace('\n', ' ');
+      show(name, this instanceof Terminal ? HumanText.ellipsis(line, ERROR_WIDTH) : line);
     } else {
       String state = task.status().state();
       show(name, "%-9s".formatted(state), TaskStates.number(state), last);
