@@ -83,7 +83,7 @@ class ServiceRebalanceTest extends MeshctlOnSimulation {
         .assertPrints(
             "agent: skipped, because it is global",
             "job: skipped, because it is a job",
-            "slow: skipped, because some of its tasks are starting or stopping");
+            "slow: skipped, because some of its tasks are waiting, starting or stopping");
     run("service rebalance agent").assertFails("agent: skipped, because it is global");
   }
 

@@ -64,7 +64,7 @@ public final class Rebalancing {
     }
     List<Long> slots = tasks.stream().filter(TaskRecord::running).map(TaskRecord::slot).toList();
     if (tasks.stream().anyMatch(this::isChanging) || Set.copyOf(slots).size() < slots.size()) {
-      return "some of its tasks are starting or stopping";
+      return "some of its tasks are waiting, starting or stopping";
     }
     if (slots.size() < 2) {
       return "it has fewer than two running tasks";

@@ -134,7 +134,7 @@ final class StoredStatesTest {
     ServiceRecord service = cluster.service("web");
     assertEquals(rollback, service.rollbackSpec() == null);
     assertEquals(
-        Objects.requireNonNullElse(obstacle, "some of its tasks are starting or stopping"),
+        Objects.requireNonNullElse(obstacle, "some of its tasks are waiting, starting or stopping"),
         new Rebalancing(cluster.state(), service).obstacle(false));
   }
 
