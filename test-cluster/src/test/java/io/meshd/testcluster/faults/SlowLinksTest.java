@@ -120,6 +120,14 @@ final class SlowLinksTest {
     assertLinesMatch(List.of(pattern), findings());
   }
 
+  /** Probes are rare, so that it can take minutes until one is lost by chance. */
+  private static void awaitMetric(String pattern) {
+    String metrics = "curl -sf http://" + Cluster.address("n1") + ":9323/metrics";
+    await(pattern)
+        .atMost(Duration.ofMinutes(10))
+        .until(() -> cluster.sh("n1", metrics).matches("(?s).*" + pattern + ".*"));
+  }
+
   /** The nodes whose tasks respond through this node's published port and its virtual IP. */
   private static Set<String> servingNodes(String node, Task caller) {
     return Stream.of(
@@ -200,19 +208,15 @@ final class SlowLinksTest {
     cluster.link("n3", "rtt=30 loss=3");
     assertOnlyFinding(
         "packet_loss node/n3: the link between n3 and n[12] loses packets: round trip \\d+ ms, \\d+ % loss; .*");
-    String metrics = "curl -sf http://" + Cluster.address("n1") + ":9323/metrics";
-    await()
-        .until(
-            () ->
-                cluster
-                    .sh("n1", metrics)
-                    .matches("(?s).*meshd_link_loss_ratio.peer=.n3.. 0\\.0*[1-9].*"));
+    awaitMetric("meshd_link_loss_ratio.peer=.n3.. 0\\.0*[1-9]");
   }
 
   @Test
   @Order(6)
   void slowLinkIsOneFindingAndItsNodeServes() {
     cluster.link("n3", "rtt=2000");
+    // Until the leader has measured the link, it allows too little time for a new connection.
+    awaitMetric("meshd_link_round_trip_seconds.peer=.n3.. [2-9]");
     assertOnlyFinding(
         "link_slow node/n3: the link between n3 and n[12] is slow: round trip 2\\d{3} ms, 0 % loss; .*");
     long timeouts = cluster.counter("n1", "ingress.attempt.timeout");
