@@ -120,12 +120,9 @@ final class SlowLinksTest {
     assertLinesMatch(List.of(pattern), findings());
   }
 
-  /** Probes are rare, so that it can take minutes until one is lost by chance. */
-  private static void awaitMetric(String pattern) {
+  private static boolean leaderHasMetric(String pattern) {
     String metrics = "curl -sf http://" + Cluster.address("n1") + ":9323/metrics";
-    await(pattern)
-        .atMost(Duration.ofMinutes(10))
-        .until(() -> cluster.sh("n1", metrics).matches("(?s).*" + pattern + ".*"));
+    return cluster.sh("n1", metrics).matches("(?s).*" + pattern + ".*");
   }
 
   /** The nodes whose tasks respond through this node's published port and its virtual IP. */
@@ -208,7 +205,10 @@ final class SlowLinksTest {
     cluster.link("n3", "rtt=30 loss=3");
     assertOnlyFinding(
         "packet_loss node/n3: the link between n3 and n[12] loses packets: round trip \\d+ ms, \\d+ % loss; .*");
-    awaitMetric("meshd_link_loss_ratio.peer=.n3.. 0\\.0*[1-9]");
+    // Probes are rare, so that it can take minutes until one is lost by chance.
+    await()
+        .atMost(Duration.ofMinutes(10))
+        .until(() -> leaderHasMetric("meshd_link_loss_ratio.peer=.n3.. 0\\.0*[1-9]"));
   }
 
   @Test
@@ -216,7 +216,7 @@ final class SlowLinksTest {
   void slowLinkIsOneFindingAndItsNodeServes() {
     cluster.link("n3", "rtt=2000");
     // Until the leader has measured the link, it allows too little time for a new connection.
-    awaitMetric("meshd_link_round_trip_seconds.peer=.n3.. [2-9]");
+    await().until(() -> leaderHasMetric("meshd_link_round_trip_seconds.peer=.n3.. [2-9]"));
     assertOnlyFinding(
         "link_slow node/n3: the link between n3 and n[12] is slow: round trip 2\\d{3} ms, 0 % loss; .*");
     long timeouts = cluster.counter("n1", "ingress.attempt.timeout");
