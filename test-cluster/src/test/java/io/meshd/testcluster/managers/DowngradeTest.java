@@ -40,8 +40,6 @@ class DowngradeTest {
       await().until(() -> workersVersion(cluster).equals(released));
 
       assertAllReachEachOther(cluster, tasks);
-      String refusal = cluster.meshctl("n1", "port-forward", "back", ":80").err();
-      assertTrue(refusal.contains("meshd on n2 is too old for this request"), refusal);
       // Only the released daemon can know this name.
       createServer(cluster, "later", "n2", "");
       assertAllReachEachOther(cluster, List.of(tasks.getLast(), services.awaitTask("later")));

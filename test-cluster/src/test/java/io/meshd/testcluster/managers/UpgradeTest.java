@@ -86,7 +86,7 @@ class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3", "0.4", "0.5", "0.6"})
+  @ValueSource(strings = {"0.3", "0.4", "0.5", "0.6", "0.7"})
   @LongTier
   void opensDataOfLaterReleaseAndKeepsItsRules(String release) throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), release, 1, 1, true)) {

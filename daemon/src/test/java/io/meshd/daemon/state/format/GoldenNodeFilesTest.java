@@ -34,6 +34,7 @@ class GoldenNodeFilesTest {
     "records-0.5/view-notes.json, network.forwarding.StoredView$Notes",
     "records-0.6/handover-1.json, network.ingress.Handover",
     "records-0.7/task.json, tasks.runtime.StoredTask",
+    "records-0.8/task.json, tasks.runtime.StoredTask",
   })
   void readsEveryField(String file, String type) throws Exception {
     byte[] released = Files.readAllBytes(FILES.resolve(file));
