@@ -93,7 +93,7 @@ class PackageArrowsTest {
       cluster.history:    cluster.command cluster.control host.disk state state.format
       cluster.join:       cluster.certs cluster.command cluster.control http security state
                           state.format
-      cluster.orchestrate: cluster.command state state.format state.machine state.view
+      cluster.orchestrate: cluster.command state state.format state.machine state.view state.volume
       cluster.watch:      cluster.command cluster.control cluster.history host.disk http state
                           state.format state.view
       host:               host.firewall host.link host.linux
@@ -127,7 +127,7 @@ class PackageArrowsTest {
                           observe.access observe.doctor.check state state.machine tasks.engine
       observe.doctor.check: cluster.control state
       observe.doctor.cluster: cluster.certs cluster.control cluster.history observe.doctor.check
-                          observe.service raft state state.check state.format state.view
+                          observe.service raft state state.check state.format state.view state.volume
       observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
                           state.view tasks.engine
       observe.doctor.firewall: network.floating cluster.control host.firewall host.link host.socket http
@@ -161,6 +161,7 @@ class PackageArrowsTest {
       rest.request:       cluster.command cluster.control http state state.format
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           cluster.orchestrate rest.request state state.format state.machine state.template
+                          state.volume
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
                           state.format
       rest.system:        cluster.command cluster.control http rest.container rest.network
@@ -169,9 +170,10 @@ class PackageArrowsTest {
       state:              raft
       state.check:        state state.format
       state.format:       state
-      state.machine:      raft state state.check state.format
+      state.machine:      raft state state.check state.format state.volume
       state.template:     state
       state.view:         state state.format
+      state.volume:       state state.template
       tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
                           tasks.runtime
       tasks.egress:       host.firewall host.link host.linux state tasks.runtime

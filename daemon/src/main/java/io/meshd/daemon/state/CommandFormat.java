@@ -161,8 +161,11 @@ public final class CommandFormat {
   /** Services that prefer the tasks at a client's own site. */
   public static final int SITES = 16;
 
+  /** Slots that wait for their data, their moves, and nodes that report each source's kind. */
+  public static final int HELD_SLOTS = 17;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = COMPOSE_LIFE_CYCLE;
+  public static final int CURRENT = HELD_SLOTS;
 
   /** The format of managers that announce none and of entries without a number. */
   public static final int FIRST = 1;

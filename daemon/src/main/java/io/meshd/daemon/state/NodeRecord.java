@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param formerNumber the number before the node got a slice. Open connections still use its
  *     stand-in address
  * @param abandonedAt see {@link #abandoned}
- * @param removedVolumes see {@link RemovedVolumes}; the oldest first, and null for none
+ * @param removedVolumes see {@code volume.RemovedVolumes}; the oldest first, and null for none
  */
 public record NodeRecord(
     String id,

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *     from {@code ports}; null in records of an earlier meshd, which knew only the previous spec's
  * @param volumeHomes by slot; null for none
  * @param imagePulls those of the running update, by node ID; null for none
+ * @param slotMoves by slot; null for none
  */
 public record ServiceRecord(
     String id,
@@ -47,7 +48,8 @@ public record ServiceRecord(
     Services.@Nullable JobStatus jobStatus,
     @Nullable Map<Long, List<Services.PortConfig>> earlierPorts,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> volumeHomes,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -68,11 +70,16 @@ public record ServiceRecord(
     return imagePulls == null ? Map.of() : imagePulls;
   }
 
-  /** This record without its {@link #homes} and {@link #pulls}. */
+  public Map<Long, SlotMove> moves() {
+    return slotMoves == null ? Map.of() : slotMoves;
+  }
+
+  /** This record without its {@link #homes}, {@link #pulls} and {@link #moves}. */
   public ServiceRecord withoutPlacement() {
     Edit edit = new Edit();
     edit.volumeHomes = null;
     edit.imagePulls = null;
+    edit.slotMoves = null;
     return edit.build();
   }
 
@@ -236,6 +243,7 @@ public record ServiceRecord(
         ServiceRecord.this.earlierPorts;
     public @Nullable Map<Long, VolumeHome> volumeHomes = ServiceRecord.this.volumeHomes;
     public @Nullable Map<String, ImagePull> imagePulls = ServiceRecord.this.imagePulls;
+    public @Nullable Map<Long, SlotMove> slotMoves = ServiceRecord.this.slotMoves;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -262,7 +270,8 @@ public record ServiceRecord(
           jobStatus,
           earlierPorts,
           volumeHomes,
-          imagePulls);
+          imagePulls,
+          slotMoves);
     }
   }
 

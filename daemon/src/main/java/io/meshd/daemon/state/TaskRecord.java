@@ -1,7 +1,9 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import java.util.List;
@@ -58,8 +60,8 @@ public record TaskRecord(
    * @param listeners the number of its listening TCP ports when it last shared its slot with
    *     another task, or {@link #UNCOUNTED}; null before
    * @param health a {@link TaskHealth}; null for a task that runs only while it is healthy
-   * @param mountData a {@link MountData} for each mount of the spec, as the node has found it; null
-   *     if the spec is right
+   * @param mountData a {@link SourceKind} for each mount of the spec, as the node has found it.
+   *     Before log format 17 it is a {@link MountData} each, or null if the spec is right
    */
   public record Status(
       TaskState state,
@@ -220,6 +222,26 @@ public record TaskRecord(
           listeners,
           health,
           found);
+    }
+
+    /** Whether {@link #mountData} is in the words of {@link SourceKind}. */
+    public boolean hasSourceKinds() {
+      return mountData != null
+          && mountData.stream().anyMatch(word -> ApiEnum.find(SourceKind.values(), word) != null);
+    }
+
+    /** This status with its mounts in the words of {@link MountData}. */
+    public Status withoutSourceKinds() {
+      return mountData == null
+          ? this
+          : withMountData(
+              mountData.stream()
+                  .map(
+                      word -> {
+                        SourceKind kind = ApiEnum.find(SourceKind.values(), word);
+                        return kind == null ? word : kind.asMountData().word();
+                      })
+                  .toList());
     }
 
     /** Whether the task has ended without a start, because the Engine could not mount something. */

@@ -75,6 +75,9 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.UpdateService c ->
           service(c.rollback() == null ? "update" : "rollback", before, c.service());
       case Command.SetVolumeHomes c -> service("rebalance", before, c.serviceId());
+      case Command.BeginMove c -> service("move", before, c.serviceId());
+      case Command.EndMove c ->
+          service(c.cancel() ? "cancel-move" : "finish-move", before, c.serviceId());
       case Command.RequestPulls c -> service("report", before, c.serviceId());
       case Command.ReportPull c -> service("report", before, c.result().serviceId());
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());

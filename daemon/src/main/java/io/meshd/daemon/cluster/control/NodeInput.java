@@ -8,6 +8,7 @@ import io.meshd.api.MountData;
 import io.meshd.api.Nodes;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskHealth;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.TaskRecord;
@@ -115,9 +116,14 @@ public final class NodeInput {
         ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health(),
         data == null
                 || data.size() > MAX_MOUNTS
-                || data.stream().anyMatch(one -> ApiEnum.find(MountData.values(), one) == null)
+                || !data.stream().allMatch(NodeInput::isKindOfMount)
             ? null
             : data);
+  }
+
+  private static boolean isKindOfMount(String word) {
+    return ApiEnum.find(SourceKind.values(), word) != null
+        || ApiEnum.find(MountData.values(), word) != null;
   }
 
   static ImagePull.Result pull(ImagePull.Result sent) {

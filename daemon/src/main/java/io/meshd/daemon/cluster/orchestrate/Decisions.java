@@ -49,6 +49,7 @@ final class Decisions {
   private final RemovedPorts removedPorts;
   private final RecentFailures failures;
   private final ServiceProblems problems;
+  private final SourceChecks sources;
   private final RecordGroups<TaskRecord> tasksByService =
       new RecordGroups<>(task -> List.of(task.serviceId()));
   private final RecordGroups<TaskRecord> tasksByNode =
@@ -90,7 +91,9 @@ final class Decisions {
       TaskStarts starts,
       RemovedPorts removedPorts,
       RecentFailures failures,
-      ServiceProblems problems) {
+      ServiceProblems problems,
+      SourceChecks sources) {
+    this.sources = sources;
     this.ids = ids;
     this.starts = starts;
     this.removedPorts = removedPorts;

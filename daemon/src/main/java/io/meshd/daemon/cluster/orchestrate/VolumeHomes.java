@@ -1,14 +1,14 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.Containers;
+import io.meshd.api.MountData;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
-import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.RemovedVolumes;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -17,6 +17,9 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.RemovedVolumes;
+import io.meshd.daemon.state.volume.SlotSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -24,6 +27,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -180,7 +184,7 @@ final class VolumeHomes {
       if (writers.isEmpty()) {
         return null;
       }
-      stored = new VolumeHome(running.orElse(writers.getFirst().nodeId()), Map.of(), null, null);
+      stored = VolumeHome.on(running.orElse(writers.getFirst().nodeId()), null);
     }
     String nodeId = running.orElse(stored.nodeId());
     VolumeHome home = nodeId.equals(stored.nodeId()) ? stored : stored.movedTo(nodeId, plan.now());
@@ -190,8 +194,23 @@ final class VolumeHomes {
                 task.nodeId().equals(nodeId)
                     && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA)
         .findFirst()
-        .map(home::withMountsOf)
+        .map(task -> withMountsOf(home, task))
         .orElse(home);
+  }
+
+  private static VolumeHome withMountsOf(VolumeHome home, TaskRecord task) {
+    List<Containers.Mount> all = ServiceSpecs.mounts(task.spec());
+    List<String> found = Objects.requireNonNullElse(task.status().mountData(), List.of());
+    Map<String, String> bySource = new TreeMap<>();
+    for (int i = 0; i < all.size(); i++) {
+      Containers.Mount mount = all.get(i);
+      if (SlotSource.isStorage(mount)) {
+        bySource.put(
+            String.valueOf(mount.source()),
+            i < found.size() ? found.get(i) : MountData.of(mount).word());
+      }
+    }
+    return home.withMounts(bySource);
   }
 
   private @Nullable VolumeHome ofRemovedService(Slot slot) {

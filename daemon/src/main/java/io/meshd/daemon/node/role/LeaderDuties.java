@@ -7,6 +7,7 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.history.TermKeeper;
 import io.meshd.daemon.cluster.orchestrate.Orchestrator;
+import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.RoundTrip;
@@ -31,7 +32,8 @@ public final class LeaderDuties {
     rotation = parts.add(new AuthorityRotation(role::proposer), AuthorityRotation::start);
     terms = parts.add(new TermKeeper(role::proposer), TermKeeper::start);
     orchestrator =
-        new Orchestrator(proposer, machine::subscribe, InstantSource.system(), Ids.random());
+        new Orchestrator(
+            proposer, machine::subscribe, InstantSource.system(), Ids.random(), SourceChecks.NONE);
     parts.add(orchestrator::stop, _ -> log.onRole(this::onRole));
     machine.subscribe(rotation);
     machine.subscribe(parts.add(new RoleKeeper(log, machine::state), RoleKeeper::start));

@@ -23,6 +23,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
@@ -85,6 +86,8 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.SetVolumeHomes.class, name = "set-volume-homes"),
   @JsonSubTypes.Type(value = Command.RequestPulls.class, name = "request-pulls"),
   @JsonSubTypes.Type(value = Command.ReportPull.class, name = "report-pull"),
+  @JsonSubTypes.Type(value = Command.BeginMove.class, name = "begin-move"),
+  @JsonSubTypes.Type(value = Command.EndMove.class, name = "end-move"),
 })
 public sealed interface Command {
 
@@ -298,10 +301,23 @@ public sealed interface Command {
     }
   }
 
-  /** {@code registryAuth}: credentials that pull the image, or null. */
+  /**
+   * {@code registryAuth}: credentials that pull the image, or null. {@code homes}: where the slots
+   * of an imported service have their data, or null.
+   */
   record CreateService(
-      String at, String id, Services.ServiceSpec spec, @Nullable RegistryAuth registryAuth)
+      String at,
+      String id,
+      Services.ServiceSpec spec,
+      @Nullable RegistryAuth registryAuth,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> homes)
       implements Command {
+
+    public CreateService(
+        String at, String id, Services.ServiceSpec spec, @Nullable RegistryAuth registryAuth) {
+      this(at, id, spec, registryAuth, null);
+    }
+
     /** A service whose image needs no credentials. */
     public CreateService(String at, String id, Services.ServiceSpec spec) {
       this(at, id, spec, null);
@@ -314,7 +330,8 @@ public sealed interface Command {
 
     @Override
     public int format() {
-      return SpecGate.formatOf(spec);
+      return Math.max(
+          SpecGate.formatOf(spec), homes == null ? CommandFormat.FIRST : CommandFormat.HELD_SLOTS);
     }
   }
 
@@ -368,14 +385,46 @@ public sealed interface Command {
     }
   }
 
-  /** {@code homes}: by slot; other slots keep theirs. */
-  record SetVolumeHomes(String at, String serviceId, Map<Long, VolumeHome> homes)
+  /**
+   * @param homes by slot; other slots keep theirs
+   * @param settledMoves the IDs of ended moves, which these homes take into account, and which are
+   *     removed; null for none
+   */
+  record SetVolumeHomes(
+      String at,
+      String serviceId,
+      Map<Long, VolumeHome> homes,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> settledMoves)
+      implements Command {
+
+    public SetVolumeHomes(String at, String serviceId, Map<Long, VolumeHome> homes) {
+      this(at, serviceId, homes, null);
+    }
+
+    @Override
+    public int format() {
+      return homes.values().stream()
+          .map(VolumeHome::format)
+          .reduce(
+              settledMoves == null ? CommandFormat.VOLUME_HOMES : CommandFormat.HELD_SLOTS,
+              Math::max);
+    }
+  }
+
+  /** Rejected if the slot has another move, or its home is not the move's {@code from}. */
+  record BeginMove(String at, String serviceId, long slot, SlotMove move) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.HELD_SLOTS;
+    }
+  }
+
+  /** Finishes or cancels a move. Rejected unless that move is still copying. */
+  record EndMove(String at, String serviceId, long slot, String moveId, boolean cancel)
       implements Command {
     @Override
     public int format() {
-      return homes.values().stream().anyMatch(home -> home.mounts() != null)
-          ? CommandFormat.NODE_DATA
-          : CommandFormat.VOLUME_HOMES;
+      return CommandFormat.HELD_SLOTS;
     }
   }
 
@@ -459,6 +508,9 @@ public sealed interface Command {
   record ReportTasks(String at, List<Report> reports) implements Command {
     @Override
     public int format() {
+      if (reports.stream().anyMatch(report -> report.status().hasSourceKinds())) {
+        return CommandFormat.HELD_SLOTS;
+      }
       if (reports.stream().anyMatch(report -> report.status().health() != null)) {
         return CommandFormat.COMPOSE_LIFE_CYCLE;
       }
@@ -478,6 +530,9 @@ public sealed interface Command {
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (status.hasSourceKinds() && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
+        return new Report(taskId, status.withoutSourceKinds()).knownTo(state);
+      }
       if (status.mountData() != null && CommandFormat.agreed(state) < CommandFormat.NODE_DATA) {
         return new Report(taskId, status.withMountData(null)).knownTo(state);
       }

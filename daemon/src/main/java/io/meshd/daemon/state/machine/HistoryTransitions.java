@@ -75,6 +75,8 @@ final class HistoryTransitions {
           Command.RemoveNodeLocalNetwork _,
           Command.CreateService _,
           Command.RemoveService _,
+          Command.BeginMove _,
+          Command.EndMove _,
           Command.AttachEndpoint _,
           Command.CreatePayload _,
           Command.AddPayloadPart _,

@@ -1,10 +1,13 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.daemon.state.ImagePull;
+import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -16,14 +19,55 @@ final class PlacementTransitions {
 
   static String setHomes(Draft draft, Command.SetVolumeHomes command) {
     ServiceRecord service = draft.services.get(command.serviceId());
+    List<String> settled = command.settledMoves();
     if (service != null) {
       Map<Long, VolumeHome> homes = new HashMap<>(service.homes());
       homes.putAll(command.homes());
       ServiceRecord.Edit edit = service.new Edit();
-      edit.volumeHomes = Map.copyOf(homes);
+      edit.volumeHomes = homes.isEmpty() && settled != null ? null : Map.copyOf(homes);
+      if (settled != null) {
+        Map<Long, SlotMove> moves = new HashMap<>(service.moves());
+        moves.values().removeIf(move -> settled.contains(move.id()));
+        edit.slotMoves = moves.isEmpty() ? null : Map.copyOf(moves);
+      }
       draft.services = draft.services.plus(service.id(), edit.build());
     }
     return "";
+  }
+
+  static String beginMove(Draft draft, Command.BeginMove command) {
+    ServiceRecord service = draft.service(command.serviceId());
+    SlotMove move = command.move();
+    if (!draft.nodes.containsKey(move.to())) {
+      throw Refusal.notFound("node", move.to());
+    }
+    VolumeHome home = service.homes().get(command.slot());
+    if (service.moves().containsKey(command.slot())
+        || !move.from().equals(home == null ? "" : home.nodeId())) {
+      throw Refusal.outOfSequence();
+    }
+    return put(draft, service, command.slot(), move);
+  }
+
+  static String endMove(Draft draft, Command.EndMove command) {
+    ServiceRecord service = draft.service(command.serviceId());
+    SlotMove move = service.moves().get(command.slot());
+    if (move == null
+        || !move.id().equals(command.moveId())
+        || move.phase() != SlotMove.Phase.COPYING) {
+      throw Refusal.outOfSequence();
+    }
+    SlotMove.Phase end = command.cancel() ? SlotMove.Phase.CANCELLED : SlotMove.Phase.DONE;
+    return put(draft, service, command.slot(), move.in(end));
+  }
+
+  private static String put(Draft draft, ServiceRecord service, long slot, SlotMove move) {
+    Map<Long, SlotMove> moves = new HashMap<>(service.moves());
+    moves.put(slot, move);
+    ServiceRecord.Edit edit = service.new Edit();
+    edit.slotMoves = Map.copyOf(moves);
+    draft.services = draft.services.plus(service.id(), edit.build());
+    return service.id();
   }
 
   static String requestPulls(Draft draft, Command.RequestPulls command) {

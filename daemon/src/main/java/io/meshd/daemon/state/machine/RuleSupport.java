@@ -79,6 +79,8 @@ public final class RuleSupport {
           Command.RemoveIngress _,
           Command.SetUpdateStatus _,
           Command.SetVolumeHomes _,
+          Command.BeginMove _,
+          Command.EndMove _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.RemoveService _,

@@ -13,7 +13,6 @@ import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.RegistryAuth;
-import io.meshd.daemon.state.RemovedVolumes;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -23,6 +22,7 @@ import io.meshd.daemon.state.check.EndpointSpecCheck;
 import io.meshd.daemon.state.check.PolicyCheck;
 import io.meshd.daemon.state.check.ServiceSpecCheck;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.RemovedVolumes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +66,7 @@ final class ServiceTransitions {
             null,
             ServiceSpecs.job(spec) ? jobStatus(draft, 0) : null,
             null,
+            command.homes() == null ? null : Map.copyOf(command.homes()),
             null,
             null));
     allocateNodeAddresses(draft, spec, false);

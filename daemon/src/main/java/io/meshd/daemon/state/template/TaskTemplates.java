@@ -62,23 +62,51 @@ public final class TaskTemplates {
 
   /** Fills templates with the values of a task and its node. */
   public TaskTemplates(TaskRecord task, ClusterState state) {
-    NodeRecord node = state.nodes().get(task.nodeId());
-    ServiceRecord service = state.services().get(task.serviceId());
+    this(
+        task.serviceId(),
+        task.serviceName(),
+        state.services().get(task.serviceId()),
+        task.nodeId(),
+        state.nodes().get(task.nodeId()),
+        task(task.id(), task.name(), task.slot() > 0 ? Long.toString(task.slot()) : task.nodeId()));
+  }
+
+  private TaskTemplates(
+      String serviceId,
+      String serviceName,
+      @Nullable ServiceRecord service,
+      String nodeId,
+      @Nullable NodeRecord node,
+      Struct task) {
     serviceLabels = new HashMap<>(orEmpty(service == null ? null : service.spec().labels()));
     fields =
         all(
-            service(task.serviceId(), task.serviceName(), serviceLabels),
+            service(serviceId, serviceName, serviceLabels),
             node == null
-                ? node(task.nodeId(), "", null, UNKNOWN)
+                ? node(nodeId, "", null, UNKNOWN)
                 : node(
                     node.id(),
                     node.hostname(),
                     node.spec().labels(),
                     node.description().platform()),
-            task(
-                task.id(),
-                task.name(),
-                task.slot() > 0 ? Long.toString(task.slot()) : task.nodeId()));
+            task);
+  }
+
+  /**
+   * Returns a mount as any task of the slot has it on the node. If a template fails, which also
+   * rejects such a task, the mount is returned as it is.
+   */
+  public static Containers.Mount fill(
+      Containers.Mount mount, ServiceRecord service, long slot, @Nullable NodeRecord node) {
+    String nodeId = node == null ? "" : node.id();
+    Struct task = task("", "", slot > 0 ? Long.toString(slot) : nodeId);
+    TaskTemplates templates =
+        new TaskTemplates(service.id(), service.name(), service, nodeId, node, task);
+    try {
+      return each(mount, (_, text) -> templates.filled(text));
+    } catch (IllegalArgumentException _) {
+      return mount;
+    }
   }
 
   /** Fills templates with Swarm's sample values, to check templates before there are tasks. */
@@ -333,22 +361,25 @@ public final class TaskTemplates {
     List<Containers.Mount> mounts = new ArrayList<>();
     for (Containers.Mount mount :
         container.mounts() == null ? List.<Containers.Mount>of() : container.mounts()) {
-      mounts.add(
-          new Containers.Mount(
-              mount.type(),
-              mount.source() == null ? null : named("mount source", mount.source(), filling),
-              mount.target() == null ? null : named("mount target", mount.target(), filling),
-              mount.readOnly(),
-              mount.consistency(),
-              mount.bindOptions(),
-              volumeOptions(mount.volumeOptions(), filling),
-              mount.tmpfsOptions(),
-              mount.imageOptions()));
+      mounts.add(each(mount, filling));
     }
     String host = container.hostname();
     return spec.with(
         container.filled(host == null ? null : named("hostname", host, filling), env, mounts),
         spec.runtime());
+  }
+
+  private static Containers.Mount each(Containers.Mount mount, Filling filling) {
+    return new Containers.Mount(
+        mount.type(),
+        mount.source() == null ? null : named("mount source", mount.source(), filling),
+        mount.target() == null ? null : named("mount target", mount.target(), filling),
+        mount.readOnly(),
+        mount.consistency(),
+        mount.bindOptions(),
+        volumeOptions(mount.volumeOptions(), filling),
+        mount.tmpfsOptions(),
+        mount.imageOptions());
   }
 
   /** Fills a volume's labels and driver options, such as its directory on a file server. */

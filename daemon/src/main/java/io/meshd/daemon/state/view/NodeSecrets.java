@@ -225,6 +225,7 @@ public final class NodeSecrets {
     edit.previousRegistryAuth = null;
     edit.volumeHomes = null;
     edit.imagePulls = null;
+    edit.slotMoves = null;
     edit.updateStatus = ImagePull.outline(service.updateStatus());
     return edit.build();
   }

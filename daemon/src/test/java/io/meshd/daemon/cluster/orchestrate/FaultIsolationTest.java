@@ -69,7 +69,8 @@ class FaultIsolationTest {
 
   private void start() {
     orchestrator =
-        new Orchestrator(proposer, machine::subscribe, InstantSource.system(), Ids.random());
+        new Orchestrator(
+            proposer, machine::subscribe, InstantSource.system(), Ids.random(), SourceChecks.NONE);
     orchestrator.start();
   }
 

@@ -57,7 +57,11 @@ class OrchestratorTest {
 
   private final Orchestrator orchestrator =
       new Orchestrator(
-          proposer, cluster.machine()::subscribe, InstantSource.system(), Ids.random());
+          proposer,
+          cluster.machine()::subscribe,
+          InstantSource.system(),
+          Ids.random(),
+          SourceChecks.NONE);
 
   /** Long enough that only a hang reaches it, even on a busy machine. */
   private static ConditionFactory await() {

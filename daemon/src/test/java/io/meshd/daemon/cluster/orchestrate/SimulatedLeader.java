@@ -15,7 +15,8 @@ public final class SimulatedLeader {
   private final Decisions decisions;
 
   public SimulatedLeader(Ids ids) {
-    decisions = new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
+    decisions =
+        new Decisions(ids, starts, removedPorts, new RecentFailures(), problems, SourceChecks.NONE);
   }
 
   /** Takes every version of the state. */

@@ -55,6 +55,9 @@ public final class Simulation {
   /** A pull of an image by a node's ID: it takes the script's {@code start}, or is rejected. */
   public BiFunction<String, String, TaskScript> pulls = (_, _) -> TaskScript.parse("");
 
+  /** What a node says of the sources of a slot that a constraint would send there. */
+  public SourceChecks sources = SourceChecks.NONE;
+
   /** Whether the state machine may refuse the leader's commands without failing the test. */
   public boolean allowsRefusals;
 
@@ -90,7 +93,8 @@ public final class Simulation {
     this.cluster = cluster;
     ids = () -> taskIds.apply(next++);
     scriptedNodes = new ScriptedNodes(cluster, latency);
-    orchestrator = new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids);
+    orchestrator =
+        new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids, SourceChecks.NONE);
     problems = orchestrator.problems;
     leader = decisions();
     cluster.machine().subscribe(starts);
@@ -124,7 +128,8 @@ public final class Simulation {
   }
 
   private Decisions decisions() {
-    return new Decisions(ids, starts, removedPorts, failures, problems);
+    return new Decisions(
+        ids, starts, removedPorts, failures, problems, (node, mounts) -> sources.of(node, mounts));
   }
 
   public String at() {

@@ -312,6 +312,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     put(service);
   }

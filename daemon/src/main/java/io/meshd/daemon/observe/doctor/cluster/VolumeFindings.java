@@ -7,10 +7,10 @@ import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.volume.LocalVolumes;
 import java.time.Instant;
 import java.util.List;
 

@@ -1,6 +1,10 @@
-package io.meshd.daemon.state;
+package io.meshd.daemon.state.volume;
 
 import com.google.common.hash.Hashing;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.VolumeHome;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +53,8 @@ public final class RemovedVolumes {
         nodeByKey.isEmpty() ? List.<String>of() : keys(service, slot, null).toList()) {
       String nodeId = nodeByKey.get(key);
       if (nodeId != null) {
-        return new VolumeHome(nodeId, leftByKey.getOrDefault(key, Map.of()), null, null);
+        return new VolumeHome(
+            nodeId, leftByKey.getOrDefault(key, Map.of()), null, null, null, null);
       }
     }
     return null;

@@ -1,4 +1,4 @@
-package io.meshd.daemon.state;
+package io.meshd.daemon.state.volume;
 
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
@@ -7,6 +7,11 @@ import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.SocketPaths;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.VolumeHome;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,100 @@
+package io.meshd.daemon.state.volume;
+
+import io.meshd.api.ApiEnum;
+import io.meshd.api.Containers;
+import io.meshd.api.MountData;
+import io.meshd.api.SourceKind;
+import io.meshd.api.settings.DisposableData;
+import io.meshd.api.settings.SocketPaths;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.template.TaskTemplates;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mount of a slot whose data is on one node.
+ *
+ * @param mount as in the spec, so it may have templates
+ * @param own whether no other replica has the same source
+ */
+public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
+
+  /**
+   * The local sources of a slot, the read-only ones too. Of sources that replicas share, only a
+   * plain volume counts: replicas that share a directory usually have shared storage. A service
+   * with {@link DisposableData} and a global one have none.
+   *
+   * @param home has what the slot's node has reported; without one the spec decides
+   */
+  public static List<SlotSource> of(ServiceRecord service, @Nullable VolumeHome home) {
+    if (DisposableData.isSet(service.spec().labels()) || ServiceSpecs.global(service.spec())) {
+      return List.of();
+    }
+    return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
+        .filter(SlotSource::isStorage)
+        .map(mount -> new SlotSource(mount, kind(mount, home), isOwn(service, mount)))
+        .filter(source -> source.own ? source.kind.isLocal() : source.kind == SourceKind.VOLUME)
+        .toList();
+  }
+
+  /** Whether the mount's source outlasts a task, wherever it is. */
+  public static boolean isStorage(Containers.Mount mount) {
+    return SourceKind.of(mount) != SourceKind.NO_DATA
+        || ("volume".equalsIgnoreCase(mount.type()) && isNamed(mount));
+  }
+
+  private static boolean isNamed(Containers.Mount mount) {
+    String source = mount.source();
+    return source != null
+        && !source.isEmpty()
+        && !source.contains(".Task.ID")
+        && !source.contains(".Task.Name");
+  }
+
+  static boolean isOwn(ServiceRecord service, Containers.Mount mount) {
+    return ServiceSpecs.replicas(service.spec()) <= 1
+        || String.valueOf(mount.source()).contains(".Task.Slot");
+  }
+
+  private static SourceKind kind(Containers.Mount mount, @Nullable VolumeHome home) {
+    String word = recorded(mount, home);
+    SourceKind reported = ApiEnum.find(SourceKind.values(), word);
+    MountData earlier = ApiEnum.find(MountData.values(), word);
+    if (reported != null || earlier == null) {
+      return reported == null ? SourceKind.of(mount) : reported;
+    }
+    return switch (earlier) {
+      case LOCAL -> SourceKind.VOLUME;
+      case POSSIBLY_LOCAL -> SourceKind.DIRECTORY;
+      // 0.8 said this of every plugin, whatever its scope.
+      case NONE ->
+          SocketPaths.isBind(mount) || !SourceKind.of(mount).isLocal()
+              ? SourceKind.NO_DATA
+              : SourceKind.PLUGIN;
+    };
+  }
+
+  static @Nullable String recorded(Containers.Mount mount, @Nullable VolumeHome home) {
+    return home == null || home.mounts() == null
+        ? null
+        : home.mounts().get(String.valueOf(mount.source()));
+  }
+
+  public boolean writable() {
+    return !Boolean.TRUE.equals(mount.readOnly());
+  }
+
+  /** The mount as that slot has it on the node, with its templates filled in. */
+  public Containers.Mount on(ServiceRecord service, long slot, @Nullable NodeRecord node) {
+    return TaskTemplates.fill(mount, service, slot, node);
+  }
+
+  /** The name of the volume, or the path of the directory, for that slot on the node. */
+  public String nameOn(ServiceRecord service, long slot, @Nullable NodeRecord node) {
+    String source = String.valueOf(mount.source());
+    return source.contains("{{") ? String.valueOf(on(service, slot, node).source()) : source;
+  }
+}
