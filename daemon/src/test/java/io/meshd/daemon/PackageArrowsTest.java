@@ -138,10 +138,10 @@ class PackageArrowsTest {
                           observe.doctor.check observe.doctor.host observe.doctor.peers state
                           state.view
       observe.metrics:    cluster.command http network.ingress observe.service raft state
-                          state.format state.view tasks.reconcile
+                          state.format state.view state.volume tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
                           tasks.engine tasks.process tasks.runtime
-      observe.service:    state
+      observe.service:    state state.volume
       observe.trace:      cluster.command cluster.control host.firewall host.link host.socket http network.dns
                           network.floating network.forwarding network.ingress state state.view
       observe.traffic:    tasks.egress cluster.command cluster.control host.socket http network.forwarding
@@ -173,7 +173,7 @@ class PackageArrowsTest {
       state.machine:      raft state state.check state.format state.volume
       state.template:     state
       state.view:         state state.format
-      state.volume:       state state.template
+      state.volume:       state state.template state.view
       tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
                           tasks.runtime
       tasks.egress:       host.firewall host.link host.linux state tasks.runtime

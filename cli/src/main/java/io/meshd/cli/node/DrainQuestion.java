@@ -7,56 +7,69 @@ import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.Session;
-import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.grammar.FilterSpec;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
-/** Names the services whose data a drain leaves behind, and lets an operator change their mind. */
+/**
+ * Names the slots that will wait for a drained node, and the services whose data stays behind, and
+ * lets an operator change their mind.
+ */
 record DrainQuestion(Session session) {
   /** A script may have a terminal too, as with {@code ssh -t}. */
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  /** Returns whether there are such services. */
+  /** Returns whether there are such slots or services. */
   boolean warn(Nodes.Node node, List<Services.Service> services) {
-    boolean any = false;
+    String hostname = node.description().hostname();
+    List<String> lines = new ArrayList<>();
     for (Services.Service service : services) {
       ServiceVolumes volumes = service.localVolumes();
-      if (volumes != null
-          && volumes.movable()
-          && (hasTaskOn(node, service)
-              || (isScaledToZero(service)
-                  && volumes.nodes().contains(node.description().hostname())))) {
-        session
-            .err()
-            .printf(
-                "WARNING: %s will start on another node without its data, which stays in its %s on %s%n",
-                service.spec().name(), volumes.text(), node.description().hostname());
-        any = true;
+      if (volumes == null || service.jobStatus() != null) {
+        continue;
+      }
+      List<Tasks.Task> tasks = wantedTasks(service);
+      List<Long> held =
+          volumes.heldSlots().stream()
+              .filter(one -> one.nodeId().equals(node.id()))
+              .map(ServiceVolumes.Held::slot)
+              .toList();
+      for (long slot : held) {
+        if (tasks.stream().anyMatch(task -> Objects.equals(task.slot(), slot))) {
+          String name = service.spec().name() + "." + slot;
+          lines.add(
+              "%s will stop and wait for %s, which has its %s%s"
+                  .formatted(
+                      name,
+                      hostname,
+                      volumes.text(slot),
+                      volumes.movable()
+                          ? "; to run it elsewhere, use `meshctl service move " + name + " NODE`"
+                          : ""));
+        }
+      }
+      boolean leaves =
+          tasks.stream().anyMatch(task -> node.id().equals(task.nodeId()))
+              || (tasks.isEmpty() && volumes.nodes().contains(hostname));
+      if (held.isEmpty() && volumes.movable() && leaves) {
+        lines.add(
+            "%s will start on another node without its data, which stays in its %s on %s"
+                .formatted(service.spec().name(), volumes.text(), hostname));
       }
     }
-    return any;
+    lines.forEach(line -> session.err().println("WARNING: " + line));
+    return !lines.isEmpty();
   }
 
-  private static boolean isScaledToZero(Services.Service service) {
-    return service.serviceStatus() != null && service.serviceStatus().desiredTasks() == 0;
-  }
-
-  /**
-   * A task that waits for this node with its volume moves too. A down node never reports the end of
-   * one that has moved.
-   */
-  private boolean hasTaskOn(Nodes.Node node, Services.Service service) {
-    String waiting = "waiting for node " + node.description().hostname() + ",";
-    boolean down = node.status().state().equals("down");
-    List<FilterSpec> filters = List.of(new FilterSpec("service", service.id()));
-    return session.api().list(Paths.TASKS, filters, Tasks.Task[].class).stream()
-        .filter(task -> task.desires(TaskState.RUNNING) || (!down && TaskWaits.isStopping(task)))
-        .anyMatch(
-            task ->
-                node.id().equals(task.nodeId())
-                    || String.valueOf(task.status().err()).startsWith(waiting));
+  private List<Tasks.Task> wantedTasks(Services.Service service) {
+    List<FilterSpec> filters =
+        List.of(
+            new FilterSpec("service", service.id()),
+            new FilterSpec("desired-state", TaskState.RUNNING.word()));
+    return session.api().list(Paths.TASKS, filters, Tasks.Task[].class);
   }
 
   /** Whether to go on: after a yes, or without a response. */

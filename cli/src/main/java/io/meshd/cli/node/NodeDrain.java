@@ -42,8 +42,11 @@ public final class NodeDrain extends CliCommand {
 
   @Option(
       names = {"-f", "--force"},
-      description = "Do not prompt for confirmation if tasks leave local volumes behind")
+      description = "Do not prompt for confirmation if tasks will wait for their data or leave it")
   boolean force;
+
+  @Option(names = "--dry-run", description = "Print what the drain would do, without draining")
+  boolean dryRun;
 
   /** The tasks that have not ended, by ID. */
   private final Map<String, Shown> waiting = new LinkedHashMap<>();
@@ -73,7 +76,12 @@ public final class NodeDrain extends CliCommand {
     List<Services.Service> services = services();
     services.forEach(service -> specs.put(service.id(), service.spec()));
     DrainQuestion question = new DrainQuestion(session());
-    if (question.warn(node, services)
+    boolean concernsData = question.warn(node, services);
+    if (dryRun) {
+      preview(node);
+      return 0;
+    }
+    if (concernsData
         && !force
         && !node.spec().is(Availability.DRAIN)
         && session().terminal()
@@ -103,6 +111,20 @@ public final class NodeDrain extends CliCommand {
     }
     out().println(name + " is drained");
     return 0;
+  }
+
+  private void preview(Nodes.Node node) {
+    List<FilterSpec> filters = List.of(new FilterSpec("node", node.id()));
+    api().list(Paths.TASKS, filters, Tasks.Task[].class).stream()
+        .filter(task -> !task.status().hasEnded())
+        .map(
+            task ->
+                name(task)
+                    + (task.jobIteration() == null ? ": would stop" : ": would finish first"))
+        .sorted()
+        .forEach(out()::println);
+    warnOfQuorum(node);
+    out().println(node.description().hostname() + " was not drained, because this is a dry run");
   }
 
   private Reading read(String id, TaskWaits waits) {

@@ -9,11 +9,13 @@ import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.format.HumanText;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -403,14 +405,21 @@ public record Rollout(
     return policy().filter(policy -> policy.is(condition)).isPresent();
   }
 
-  /** A line for each slot that has lately left its data behind. */
+  /** A line if the service has become held, and one for each slot that has left its data. */
   public List<String> volumeWarnings() {
     ServiceVolumes volumes = service.localVolumes();
-    return volumes == null
-        ? List.of()
-        : volumes.moves().stream()
-            .map(move -> "WARNING: " + volumes.text(service.spec().name(), move))
-            .toList();
+    if (volumes == null) {
+      return List.of();
+    }
+    String name = service.spec().name();
+    List<String> lines = new ArrayList<>();
+    if (volumes.newlyHeld() && volumes.movable()) {
+      lines.add(
+          "%s is held on %s by its %s: it waits for that node instead of failing over, unless you add the label %s=true"
+              .formatted(name, volumes.holders(), volumes.text(), DisposableData.KEY));
+    }
+    volumes.moves().forEach(move -> lines.add("WARNING: " + volumes.text(name, move)));
+    return lines;
   }
 
   /** A line for each node of which it is not known yet whether it will run this global service. */

@@ -148,8 +148,9 @@ public final class ServiceRebalance extends CliCommand {
     String after = assumed.isEmpty() ? "" : "&after=" + String.join(",", assumed);
     return api()
         .post(
-            "%s?service=%s&force=%b&dry-run=%b%s"
-                .formatted(Paths.REBALANCE, service.id(), force, onlyPlan, after),
+            "%s?service=%s&force=%b&dry-run=%b&spread-only=%b%s"
+                .formatted(
+                    Paths.REBALANCE, service.id(), force, onlyPlan, arguments.size() == 1, after),
             null,
             Rebalance.class);
   }

@@ -1,6 +1,7 @@
 package io.meshd.cli.swarm;
 
 import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.grammar.TimeLimit;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +43,8 @@ final class SettingFlags {
       names = "--volume-wait",
       paramLabel = "duration",
       description =
-          "How long a task waits for a lost node that has its local volume (ns|us|ms|s|m|h) (5m in a new swarm)")
-  @Nullable GoDuration volumeWait;
+          "How long a task waits for the lost node with its data, before it starts without it (ns|us|ms|s|m|h, or unlimited) (default unlimited)")
+  @Nullable TimeLimit volumeWait;
 
   /** Returns the given settings by the section of the swarm's spec and their names there. */
   Map<String, Map<String, Object>> bySection() {

@@ -7,7 +7,7 @@ import io.meshd.api.settings.ByteSize;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.grammar.TimeLimit;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -65,14 +65,14 @@ public final class SwarmUpdate extends CliCommand {
         (section, values) ->
             spec.child(section).setAll(Json.MAPPER.<ObjectNode>valueToTree(values)));
     flowCache.field().forEach(spec.root()::put);
-    GoDuration wait = settings.volumeWait;
+    TimeLimit wait = settings.volumeWait;
     if (wait != null) {
       spec.root().put(Swarm.VOLUME_WAIT, wait.nanos());
     }
     spec.send("");
     // A leader of 0.7 ignores the field.
     if (wait != null
-        && wait.nanos() != 0
+        && wait.nanos() > 0
         && !SwarmSpecEdit.load(api()).root().has(Swarm.VOLUME_WAIT)) {
       throw new Failure("--volume-wait has not changed: upgrade meshd on all managers first");
     }

@@ -2,6 +2,7 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The volumes and directories of a service whose data stays behind when a task moves to another
@@ -9,13 +10,32 @@ import java.util.List;
  *
  * @param nodes the hostnames of the nodes on which its slots last ran
  * @param movable whether its placement allows such a move
- * @param moves those of the last week
+ * @param moves those of the last week that have left data behind
+ * @param held the slots that wait for their node rather than move; null from an older daemon
+ * @param newlyHeld whether the previous spec, if there is one, held none
  */
 public record ServiceVolumes(
     @JsonProperty("Names") List<String> names,
     @JsonProperty("Nodes") List<String> nodes,
     @JsonProperty("Movable") boolean movable,
-    @JsonProperty("Moves") List<Move> moves) {
+    @JsonProperty("Moves") List<Move> moves,
+    @JsonProperty("Held") @Nullable List<Held> held,
+    @JsonProperty("NewlyHeld") boolean newlyHeld) {
+
+  /** A slot with data of its own, and the hostname and the ID of the node that has it. */
+  public record Held(
+      @JsonProperty("Slot") long slot,
+      @JsonProperty("Node") String node,
+      @JsonProperty("NodeID") String nodeId) {}
+
+  public List<Held> heldSlots() {
+    return held == null ? List.of() : held;
+  }
+
+  /** The hostnames of the nodes with held slots, such as "n1, n2". */
+  public String holders() {
+    return String.join(", ", heldSlots().stream().map(Held::node).distinct().sorted().toList());
+  }
 
   /** The slot left the host {@code from} at {@code at} (RFC 3339), and is on {@code to} now. */
   public record Move(
@@ -26,14 +46,24 @@ public record ServiceVolumes(
 
   /** Such as "local volume data". */
   public String text() {
+    return text(names);
+  }
+
+  /** The same for the names of any volumes and directories. */
+  public static String text(List<String> names) {
     if (names.stream().anyMatch(name -> name.startsWith("/"))) {
       return "mounts of " + String.join(", ", names);
     }
     return (names.size() == 1 ? "local volume " : "local volumes ") + String.join(", ", names);
   }
 
+  /** The same with the slot's number in the names. */
+  public String text(long slot) {
+    return text().replaceAll("\\{\\{ *\\.Task\\.Slot *}}", Long.toString(slot));
+  }
+
   public String text(String service, Move move) {
-    String volumes = text().replaceAll("\\{\\{ *\\.Task\\.Slot *}}", Long.toString(move.slot));
+    String volumes = text(move.slot);
     return "%s.%d has moved to %s, and what it wrote to its %s before %s is still on %s"
         .formatted(
             service, move.slot, move.to, volumes, move.at.replaceFirst("\\.\\d+", ""), move.from);

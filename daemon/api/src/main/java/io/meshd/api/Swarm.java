@@ -24,10 +24,13 @@ public final class Swarm {
   }
 
   /**
-   * meshd's field of the spec: nanoseconds for which a task waits for the lost node with its
-   * volume.
+   * meshd's field of the spec: nanoseconds for which a task waits for the lost node with its data.
+   * It is absent if there is no limit.
    */
   public static final String VOLUME_WAIT = "VolumeWait";
+
+  /** The value of {@link #VOLUME_WAIT} that removes the limit. */
+  public static final long UNLIMITED_VOLUME_WAIT = -1;
 
   /** That of a new cluster. It covers a reboot. */
   public static final Duration DEFAULT_VOLUME_WAIT = Duration.ofMinutes(5);

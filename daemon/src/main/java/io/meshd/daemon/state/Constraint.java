@@ -108,6 +108,17 @@ public record Constraint(String key, boolean equal, String value) {
         : placement.constraints();
   }
 
+  /** Whether this excludes a removed node, of which only the ID and the hostname are known. */
+  public boolean excludes(VolumeHome removed) {
+    String actual =
+        switch (key.toLowerCase(Locale.ROOT)) {
+          case "node.id" -> removed.nodeId().isEmpty() ? null : removed.nodeId();
+          case "node.hostname" -> removed.hostname();
+          default -> null;
+        };
+    return actual != null && value.equalsIgnoreCase(actual) != equal;
+  }
+
   private boolean checkedAtPlacementOnly() {
     String lower = key.toLowerCase(Locale.ROOT);
     return lower.equals("node.ip") || lower.startsWith(NodeLabels.ENGINE);

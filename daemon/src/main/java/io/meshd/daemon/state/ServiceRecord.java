@@ -83,6 +83,13 @@ public record ServiceRecord(
     return edit.build();
   }
 
+  /** This service with another spec, such as its previous one. */
+  public ServiceRecord with(Services.ServiceSpec other) {
+    Edit edit = new Edit();
+    edit.spec = other;
+    return edit.build();
+  }
+
   /** The ports that a task was created with. */
   public List<Services.PortConfig> portsOf(TaskRecord task) {
     return isUpToDate(task) ? ports : portsBefore().getOrDefault(task.specVersion(), ports);

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param heartbeatNanos {@code Dispatcher.HeartbeatPeriod}; null for the default
  * @param stateLimit bytes that the state may grow to; null for the default
  * @param flowCache {@code kernel}; null for off
- * @param volumeWaitNanos how long a slot waits for the lost node with its volume; null for not at
- *     all
+ * @param volumeWaitNanos see {@link #volumeWait}
+ * @param volumeWaitChosen true if a user has set a value that 0.8 used as a default; else null
  */
 public record SwarmSettings(
     Map<String, Long> raft,
@@ -27,9 +27,14 @@ public record SwarmSettings(
     @Nullable Long heartbeatNanos,
     @Nullable Long stateLimit,
     @Nullable String flowCache,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long volumeWaitNanos) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long volumeWaitNanos,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean volumeWaitChosen) {
+
+  /** What 0.8 stored for a new cluster. */
+  private static final Duration FORMER_VOLUME_WAIT = Duration.ofMinutes(5);
+
   public static final SwarmSettings NONE =
-      new SwarmSettings(Map.of(), Map.of(), 0, null, null, null, null);
+      new SwarmSettings(Map.of(), Map.of(), 0, null, null, null, null, null);
 
   /** Swarm's default (swarmkit manager/dispatcher). */
   public static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(5);
@@ -54,6 +59,9 @@ public record SwarmSettings(
 
   /** The lowest {@link CommandFormat} that knows these settings. */
   public int format() {
+    if (volumeWaitChosen != null) {
+      return CommandFormat.HELD_SLOTS;
+    }
     if (volumeWaitNanos != null) {
       return CommandFormat.NODE_DATA;
     }
@@ -65,8 +73,36 @@ public record SwarmSettings(
         : CommandFormat.CLUSTER_LIMITS;
   }
 
-  public Duration volumeWait() {
-    return Duration.ofNanos(Objects.requireNonNullElse(volumeWaitNanos, 0L));
+  /**
+   * How long a held slot waits for its lost node; null for no limit. Until all managers know log
+   * format 17, no value means no wait. From then on it means no limit, as does 0.8's default.
+   */
+  public static @Nullable Duration volumeWait(ClusterState state) {
+    SwarmSettings settings = of(state);
+    Duration stored = Duration.ofNanos(Objects.requireNonNullElse(settings.volumeWaitNanos, 0L));
+    boolean unlimited =
+        CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
+            && settings.volumeWaitChosen == null
+            && wasDefault(stored);
+    return unlimited ? null : stored;
+  }
+
+  private static boolean wasDefault(Duration wait) {
+    return wait.isZero() || wait.equals(FORMER_VOLUME_WAIT);
+  }
+
+  /** {@code wait}: null for no limit. {@code format}: the agreed {@link CommandFormat}. */
+  public SwarmSettings withVolumeWait(@Nullable Duration wait, int format) {
+    boolean chosen = wait != null && wasDefault(wait) && format >= CommandFormat.HELD_SLOTS;
+    return new SwarmSettings(
+        raft,
+        labels,
+        forceRotate,
+        heartbeatNanos,
+        stateLimit,
+        flowCache,
+        wait == null || wait.isZero() ? null : wait.toNanos(),
+        chosen ? true : null);
   }
 
   public boolean usesKernel() {
@@ -76,6 +112,6 @@ public record SwarmSettings(
   @Nullable SwarmSettings forWorkers() {
     return flowCache == null
         ? null
-        : new SwarmSettings(Map.of(), Map.of(), 0, null, null, flowCache, null);
+        : new SwarmSettings(Map.of(), Map.of(), 0, null, null, flowCache, null, null);
   }
 }

@@ -244,14 +244,6 @@ public record TaskRecord(
                   .toList());
     }
 
-    /** Whether the task has ended without a start, because the Engine could not mount something. */
-    public boolean couldNotMount() {
-      return (state == TaskState.FAILED || state == TaskState.REJECTED)
-          && pid == null
-          && err != null
-          && err.matches("(?is).*(mount|populate volume).*");
-    }
-
     public Status withoutPorts() {
       return copy(err, null, null, listeners);
     }

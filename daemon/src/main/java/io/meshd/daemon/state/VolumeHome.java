@@ -3,6 +3,7 @@ package io.meshd.daemon.state;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -33,6 +34,9 @@ public record VolumeHome(
     @Nullable Map<String, String> copies) {
 
   private static final Duration REPORTED = Duration.ofDays(7);
+
+  /** From this number of old copies on, those on removed nodes are forgotten. */
+  private static final int MAX_COPIES = 32;
 
   /** The home of a slot that is not known to have run, such as an imported one. */
   public static VolumeHome on(String nodeId, @Nullable String hostname) {
@@ -68,18 +72,103 @@ public record VolumeHome(
         && (all.containsKey(node.id()) || all.containsValue(node.hostname()));
   }
 
-  public VolumeHome movedTo(String otherNodeId, Instant now) {
-    Map<String, String> earlier = recentlyLeft(now);
-    earlier.put(nodeId, Times.format(now));
-    earlier.remove(otherNodeId);
-    return new VolumeHome(otherNodeId, Map.copyOf(earlier), null, null, null, null);
+  /** The node, or null if it is not in the state. */
+  public @Nullable NodeRecord node(ClusterState state) {
+    if (!nodeId.isEmpty()) {
+      return state.nodes().get(nodeId);
+    }
+    List<NodeRecord> named =
+        state.presentNodes().stream().filter(node -> node.hostname().equals(hostname)).toList();
+    return named.size() == 1 ? named.getFirst() : null;
+  }
+
+  /** Equal for the homes on one node. */
+  public String key(ClusterState state) {
+    NodeRecord node = node(state);
+    return node != null ? node.id() : nodeId.isEmpty() ? String.valueOf(hostname) : nodeId;
+  }
+
+  /** The hostname of the node, also after its removal; its ID if that is unknown. */
+  public String hostname(ClusterState state) {
+    return hostname(state.nodes(), nodeId, hostname);
+  }
+
+  /** The same for a node of {@link #oldCopies}. */
+  public String hostnameOfCopy(ClusterState state, String id) {
+    return hostname(state.nodes(), id, oldCopies().get(id));
+  }
+
+  private static String hostname(
+      Map<String, NodeRecord> nodes, String id, @Nullable String stored) {
+    NodeRecord node = nodes.get(id);
+    return node != null ? node.hostname() : stored == null || stored.isEmpty() ? id : stored;
+  }
+
+  /** With the present ID and hostname of its node. */
+  public VolumeHome named(ClusterState state) {
+    NodeRecord node = node(state);
+    return node == null
+        ? this
+        : new VolumeHome(node.id(), left, releasedTask, mounts, node.hostname(), copies);
+  }
+
+  /** For managers before log format 17. */
+  public VolumeHome withoutNames() {
+    return new VolumeHome(nodeId, left, releasedTask, mounts, null, null);
+  }
+
+  /** On another node, for a slot that leaves nothing behind. */
+  public VolumeHome at(String id, ClusterState state) {
+    return new VolumeHome(id, Map.of(), null, mounts, state.hostname(id), copies);
+  }
+
+  /** After a deliberate move, which ends the warnings of earlier ones too. */
+  public VolumeHome movedTo(String id, Map<String, NodeRecord> nodes) {
+    String name = hostname(nodes, id, null);
+    Map<String, String> old = copiesWith(nodeId, hostname, nodes);
+    old.remove(id);
+    old.values().remove(name);
+    return new VolumeHome(id, Map.of(), null, mounts, name, old.isEmpty() ? null : old);
+  }
+
+  /** After the slot has started on another node without its data. */
+  public VolumeHome leftFor(String id, Map<String, NodeRecord> nodes, Instant now) {
+    Map<String, String> recent = recentlyLeft(now);
+    recent.put(nodeId, Times.format(now));
+    recent.remove(id);
+    VolumeHome moved = movedTo(id, nodes);
+    return new VolumeHome(id, Map.copyOf(recent), null, mounts, moved.hostname, moved.copies);
+  }
+
+  /** After that move. Until it is done, its target has at most a partial copy. */
+  public VolumeHome after(SlotMove move, Map<String, NodeRecord> nodes) {
+    if (move.phase() != SlotMove.Phase.DONE) {
+      return new VolumeHome(
+          nodeId, left, releasedTask, mounts, hostname, copiesWith(move.to(), null, nodes));
+    }
+    VolumeHome moved = movedTo(move.to(), nodes);
+    // Without a copy, the sources are whatever the target has.
+    return move.volumes().isEmpty() ? moved.withMounts(null) : moved;
+  }
+
+  private Map<String, String> copiesWith(
+      String id, @Nullable String name, Map<String, NodeRecord> nodes) {
+    Map<String, String> all = oldCopies();
+    if (all.size() >= MAX_COPIES) {
+      all.keySet().retainAll(nodes.keySet());
+    }
+    if (!id.isEmpty()) {
+      all.put(id, Objects.requireNonNullElse(name, ""));
+    }
+    all.replaceAll((one, stored) -> hostname(nodes, one, stored));
+    return all;
   }
 
   public VolumeHome released(String taskId) {
     return new VolumeHome(nodeId, left, taskId, mounts, hostname, copies);
   }
 
-  public VolumeHome withMounts(Map<String, String> found) {
+  public VolumeHome withMounts(@Nullable Map<String, String> found) {
     return new VolumeHome(nodeId, left, releasedTask, found, hostname, copies);
   }
 }

@@ -94,14 +94,20 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     assertFalse(findings().contains("volume"), findings());
   }
 
+  /** Two replicas that share a volume, both on host2. They are not held. */
+  private void givenReplicas() {
+    givenService("db", "--replicas 2 --constraint node.hostname==host2 " + VOLUME, "v1");
+    change("--constraint-rm node.hostname==host2");
+  }
+
   @ParameterizedTest
-  @CsvSource({"80, " + HOME, "95, " + MOVED})
-  void waitsTwoMinutesForItsEngine(int furtherSeconds, String spread) {
-    givenDatabase(VOLUME);
+  @CsvSource({"80, 0/2/0", "95, 1/0/1"})
+  void replicasThatShareAVolumeWaitTwoMinutesForTheirEngine(int furtherSeconds, String spread) {
+    givenReplicas();
     describeNode(2, NodeRecord.DOCKER, null);
-    change("--force");
+    change("--force --update-parallelism 0");
     run("service ps --no-trunc db")
-        .assertPrints("waiting for node host2, which has its volume", "no Docker Engine");
+        .assertPrints("waiting for node host2, which has its local volume", "no Docker Engine");
     pass(furtherSeconds);
     describeNode(2, NodeRecord.DOCKER, "1.41");
     pass(2);
@@ -112,15 +118,16 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   @ValueSource(
       strings = {
         "node update --availability drain host2",
+        "node rm --force host2",
         "service update -d --constraint-add node.hostname!=host2 db",
         "service update -d --update-order start-first --force db"
       })
-  void doctorNamesTheNodeWithTheDataForAWeek(String command) {
-    givenDatabase(VOLUME);
-    assertTrue(findings().contains("add the constraint `node.hostname==host2`"), findings());
+  void replicasThatShareAVolumeLeaveItAndDoctorNamesItsNodeForAWeek(String command) {
+    givenReplicas();
+    assertTrue(findings().contains("with {{.Task.Slot}} in its name"), findings());
     meshctl(command);
     pass(5);
-    assertEquals(MOVED, spread("db"));
+    assertEquals(2, running("db").size());
     pass(6 * 86_400);
     assertTrue(findings().contains("is still on host2"), findings());
     pass(86_400);
@@ -130,6 +137,7 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   @Test
   void returnsToItsVolumeIfItNeverRanElsewhere() {
     givenDatabase(VOLUME);
+    meshctl("swarm update --volume-wait 0");
     scriptNewTasks("rejected");
     loseNode(2);
     pass(3);
@@ -143,7 +151,8 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   void deployNamesTheNodeWithTheDataAfterAFailure() {
     String file =
         "db: {TaskTemplate: {ContainerSpec: {Mounts: [{Type: volume, Source: rows, Target: /rows}]}}}";
-    assertEquals("", deploy(file).err());
+    givenStack(file);
+    meshctl("swarm update --volume-wait 0");
     loseNode(1);
     MeshctlResult result = deploy(file);
     result.orFail();
@@ -154,17 +163,17 @@ class LocalVolumesTest extends MeshctlOnSimulation {
 
   @Test
   void drainNamesOnlyServicesThatWillLeaveTheirVolume() {
-    givenDatabase(VOLUME);
-    givenService("pinned", VOLUME + " --constraint node.hostname==host2", "");
+    givenReplicas();
+    givenService("pinned", VOLUME + " --replicas 2 --constraint node.hostname==host2", "");
     givenService("agent", VOLUME + " --mode global", "");
-    givenService("elsewhere", VOLUME, "");
+    givenService("elsewhere", "--mount src=other,dst=/rows", "");
     assertFalse(findings().contains("service pinned") || findings().contains("agent"), findings());
     MeshctlResult result = run("node drain host2");
     result.orFail();
     assertEquals(
         List.of(
             "WARNING: db will start on another node without its data, which stays in its local volume rows on host2"),
-        result.err().lines().filter(line -> line.contains("volume")).toList());
+        result.err().lines().filter(line -> line.contains("its data")).toList());
   }
 
   @Test
@@ -190,15 +199,8 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void drainNamesAServiceThatIsScaledToZero() {
-    givenDatabase(VOLUME);
-    change("--replicas 0");
-    assertTrue(run("node drain host2").err().contains("WARNING: db will start on another node"));
-  }
-
-  @Test
   void drainDoesNotNameAServiceThatHasLeftTheDownNode() {
-    givenDatabase(VOLUME);
+    givenReplicas();
     loseNode(2);
     pass(5);
     String errors = run("node drain host2").err();
@@ -221,12 +223,13 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     givenService("db", VOLUME + " --update-order start-first " + placement, "");
     assertTrue(findings().contains("can write to volume rows concurrently"), findings());
     change("--update-order stop-first");
-    assertFalse(findings().contains("volume"), findings());
+    assertFalse(findings().contains("concurrently"), findings());
   }
 
   @Test
   void doctorNamesTheVolumeOfTheSlotThatMoved() {
     givenDatabase("--mount dst=/rows,src=rows{{.Task.Slot}}");
+    meshctl("swarm update --volume-wait 0");
     loseNode(2);
     pass(5);
     assertTrue(findings().contains("its local volume rows1 before"), findings());
@@ -246,30 +249,19 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-      src=rows | v1 | 0/0/0
-      src=rows | data=possibly_local | 1/0/0
-      type=bind,src=/rows | v1 | 1/0/0
-      type=bind,src=/rows,bind-create-src | v1 | 0/0/0
-      """)
-  void failingMountMovesOnlyStorageThatMayBeShared(String mount, String script, String spread) {
+  @ValueSource(strings = {"src=rows", "type=bind,src=/rows"})
+  void noErrorMovesASlot(String mount) {
     givenDatabase("--mount dst=/rows," + mount);
-    change("--args " + script);
-    scriptOnHome("unmountable");
+    scriptOnHome("rejected");
     crash();
-    pass(12);
-    assertEquals("0/0/0", spread("db"));
     pass(600);
-    assertEquals(spread, spread("db"));
+    assertEquals(List.of(), simulation.tasks(task -> !task.nodeId().equals("n2")));
   }
 
   @Test
   void mistypedMountMovesNothing() {
     givenDatabase("--mount type=bind,src=/rows,dst=/rows");
-    scriptOnHome("unmountable");
+    scriptOnHome("rejected");
     change("--mount-add type=bind,src=/rwos,dst=/rows");
     pass(600);
     assertEquals(List.of(), simulation.tasks(task -> !task.nodeId().equals("n2")));
@@ -278,7 +270,7 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   @Test
   void nodesReportOverrulesTheSpec() {
     givenDatabase(VOLUME);
-    change("--args data=none");
+    change("--args data=shared");
     change("--force");
     assertEquals(MOVED, spread("db"));
   }
@@ -356,14 +348,14 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     crash();
     pass(3600);
     run("service ps --no-trunc db")
-        .assertPrints("it is paused; to move without its data, drain that node");
+        .assertPrints("it is paused; run `meshctl node update --availability active host2`");
   }
 
   @ParameterizedTest
   @CsvSource({
     "--mount dst=/rows;src=rows, " + HOME,
     "--mount dst=/rows;src=other, " + MOVED,
-    "--mount dst=/rows;src=rows --constraint node.hostname!=host2, " + MOVED
+    "--mount dst=/rows;src=rows --constraint node.hostname!=host2, 0/0/0"
   })
   void newServiceReturnsToTheVolumeOfARemovedOne(String flags, String spread) {
     givenDatabase(VOLUME);
@@ -372,13 +364,14 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     givenService("db", flags.replace(';', ','), "");
     assertEquals(spread, spread("db"));
     assertEquals(
-        flags.contains("constraint"), findings().contains("is still on host2"), findings());
+        flags.contains("constraint"), findings().contains("waiting for node host2"), findings());
   }
 
   @Test
   void removalDoesNotHideTheNodeThatASlotHasLeft() {
     givenDatabase(VOLUME);
-    meshctl("node update --availability drain host2");
+    meshctl("swarm update --volume-wait 0");
+    loseNode(2);
     pass(30);
     meshctl("service rm db");
     MeshctlResult result =
@@ -388,55 +381,22 @@ class LocalVolumesTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void memoryOfRemovedVolumesIsBounded() {
-    givenService("db", "--replicas 300 --constraint node.hostname==host2 " + VOLUME, "");
+  void memoryOfRemovedVolumesIsBoundedAndKeepsTheNewest() {
+    givenService(
+        "db",
+        "--replicas 260 --constraint node.hostname==host2 --mount src=r{{.Task.Slot}},dst=/d",
+        "");
     meshctl("service rm db");
+    givenService(
+        "db", "--mount type=bind,src=/newest,dst=/d --constraint node.hostname==host2", "");
+    meshctl("service rm db");
+    givenService("db", "--mount type=bind,src=/newest,dst=/d", "");
+    assertEquals(HOME, spread("db"));
     assertEquals(
-        256,
+        512,
         Objects.requireNonNull(
                 Objects.requireNonNull(machine.state().nodes().get("n2")).removedVolumes())
             .size());
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-      src=rows | 290 | 0/1/0
-      src=rows | 310 | 1/0/0
-      type=bind,src=/rows | 5 | 1/0/0
-      """)
-  void onlyCertainlyLocalDataWaitsForALostNode(String mount, int seconds, String spread) {
-    givenDatabase("--mount dst=/rows," + mount);
-    assertEquals(!mount.contains("bind"), findings().contains("--volume-wait"));
-    meshctl("swarm update --volume-wait 5m");
-    assertFalse(findings().contains("--volume-wait"));
-    loseNode(2);
-    pass(seconds);
-    returnNode(2);
-    pass(30);
-    assertEquals(spread, spread("db"));
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "node update --availability drain host2",
-        "node rm host2",
-        "swarm update --volume-wait 0"
-      })
-  void operatorEndsTheWait(String command) {
-    givenDatabase(VOLUME);
-    meshctl("swarm update --volume-wait 1h");
-    loseNode(2);
-    pass(60);
-    run("service ps --no-trunc db")
-        .assertPrints("which has its volume: it is down; it moves without its data at");
-    meshctl(command);
-    pass(5);
-    assertEquals(
-        1, simulation.tasks(task -> task.serviceName().equals("db") && task.running()).size());
   }
 
   @Test

@@ -1,115 +1,121 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Containers;
 import io.meshd.api.TaskState;
+import io.meshd.daemon.cluster.orchestrate.SourceChecks;
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.NodeCondition;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
-import java.time.Duration;
-import java.time.Instant;
+import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.format.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Gives each simulated node a disk, and checks among random events that a slot leaves its data only
- * if its node is lost or a person has asked for that, and never silently. The model knows only
- * where the bytes are. {@code -Dmeshd.long=true} runs many more sequences.
+ * Gives each simulated node a disk, and checks among random events that no task starts on an empty,
+ * old or partial copy of its data, unless a person has chosen that copy. Services without such data
+ * must fail over immediately. {@code -Dmeshd.long=true} runs many more sequences.
  */
 class RandomDisksTest extends MeshctlOnSimulation {
-  private static final int STEPS = 60;
-  private static final Duration VOLUME_WAIT = Duration.ofMinutes(5);
+  private static final int STEPS = 80;
+  private static final List<String> HOSTS = List.of("host1", "host2", "host3");
 
   /**
-   * @param onDisk whether what it writes is on its node's disk, and matters
-   * @param waits whether it has to wait for a lost node
+   * @param source what holds its slots, with # for the slot's number; null if nothing does
+   * @param script says what the nodes find, where the spec does not
    */
-  private record Kind(String name, String flags, int replicas, boolean onDisk, boolean waits) {}
+  private record Kind(
+      String name, String mount, int replicas, @Nullable String source, String script) {
+    boolean hasNamedVolume() {
+      return source != null && !source.startsWith("/");
+    }
+
+    String source(long slot) {
+      return Objects.requireNonNull(source).replace("#", "" + slot);
+    }
+  }
 
   private static final List<Kind> KINDS =
       List.of(
-          new Kind("volume", "--mount src=a,dst=/d", 1, true, true),
-          new Kind("slots", "--mount src=b{{.Task.Slot}},dst=/d", 2, true, true),
-          new Kind("replicas", "--mount src=c,dst=/d", 2, true, false),
-          new Kind("bind", "--mount type=bind,src=/d,dst=/d", 1, true, false),
-          new Kind(
-              "device",
-              "--mount src=e,dst=/d,volume-opt=type=ext4,volume-opt=device=/dev/e",
-              1,
-              true,
-              false),
-          new Kind(
-              "backed",
-              "--mount src=h,dst=/d,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/h",
-              1,
-              true,
-              false),
-          new Kind("socket", "--mount type=bind,src=/run/docker.sock,dst=/d", 1, false, false),
-          new Kind("nfs", "--mount src=f,dst=/d,volume-opt=type=nfs", 1, false, false),
-          new Kind("tmpfs", "--mount type=tmpfs,dst=/d", 1, false, false),
-          new Kind(
-              "cache",
-              "--mount src=g,dst=/d --label io.meshd.disposable-data=true",
-              1,
-              false,
-              false));
+          new Kind("volume", "src=a", 1, "a", ""),
+          new Kind("slots", "src=b{{.Task.Slot}}", 2, "b#", ""),
+          new Kind("plugin", "src=c", 1, "c", "data=plugin"),
+          new Kind("bind", "type=bind,src=/d", 1, "/d", ""),
+          new Kind("device", "src=e,volume-opt=type=ext4,volume-opt=device=/dev/e", 1, "/e", ""),
+          new Kind("gluster", "type=bind,src=/g", 1, null, "data=shared"),
+          new Kind("file", "type=bind,src=/h", 1, null, "data=no_data"),
+          new Kind("replicas", "type=bind,src=/i", 2, null, "data=shared"),
+          new Kind("nfs", "src=f,volume-opt=type=nfs", 1, null, ""),
+          new Kind("cache", "src=g --label io.meshd.disposable-data=true", 1, null, ""));
 
-  /** The node with each slot's newest bytes. */
-  private final Map<String, String> bytes = new HashMap<>();
+  /** Jobs that use the volume of the first kind, by their names. */
+  private static final Map<String, String> JOBS =
+      Map.of("job-backup", "src=a,readonly", "job-migrate", "src=a");
 
-  /** The slots for which, since they last started, something has happened that allows a move. */
-  private final Set<String> excused = new HashSet<>();
+  private final ModelDisks disks = new ModelDisks();
+
+  /** The present name of each kind's service. */
+  private final Map<Kind, String> names = new HashMap<>();
+
+  /** The present node ID of each host. */
+  private final Map<String, String> ids = new HashMap<>();
 
   private final Set<String> started = new HashSet<>();
-  private final Map<String, Instant> downSince = new HashMap<>();
-  private final Set<String> drained = new HashSet<>();
-  private final Set<String> paused = new HashSet<>();
-  private final Map<String, String> unreported = new HashMap<>();
   private final List<String> violations = new ArrayList<>();
   private final List<String> history = new ArrayList<>();
+  private Random random = new Random(0);
 
   static IntStream sequences() {
-    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 100 : 3);
+    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 6);
   }
 
   @ParameterizedTest
   @MethodSource("sequences")
-  void slotLeavesItsDataOnlyForAReason(int sequence) {
-    Random random = new Random(sequence);
+  void noTaskStartsWithoutItsDataUnlessAPersonHasChosenThat(int sequence) {
+    random = new Random(sequence);
+    HOSTS.forEach(host -> ids.put(host, host.replace("host", "n")));
     machine.machine().subscribe(this::observe);
-    command("swarm update --volume-wait 5m --task-history-limit " + (1 + random.nextInt(3)));
-    KINDS.forEach(this::create);
+    simulation.scripts = this::script;
+    simulation.sources = this::check;
+    command("swarm update --task-history-limit " + (1 + random.nextInt(3)));
+    KINDS.forEach(kind -> create(kind, kind.name));
     pass(30);
     for (int step = 0; step < STEPS; step++) {
-      disturb(random, KINDS.get(random.nextInt(KINDS.size())), 1 + random.nextInt(3));
-      int seconds = List.of(0, 1, 6, 30, 200).get(random.nextInt(5));
+      // Half of the events concern the kinds with a named volume.
+      Kind kind = KINDS.get(random.nextInt(random.nextBoolean() ? 3 : KINDS.size()));
+      String host = HOSTS.get(random.nextInt(HOSTS.size()));
+      if (random.nextInt(3) == 0) {
+        disturbNode(host);
+      } else {
+        disturbService(kind, host);
+      }
+      int seconds = List.of(0, 1, 6, 30, 400).get(random.nextInt(5));
       history.add("pass " + seconds);
       pass(seconds);
-      check();
+      assertEquals(List.of(), violations, () -> String.join("\n", history));
     }
-    for (int node = 1; node <= 3; node++) {
-      boot(node);
-      setAvailability(node, "active");
-    }
-    for (Kind kind : KINDS) {
-      command(
-          "service update -d --no-resolve-image --reserve-cpu 0 --force --replicas %d %s"
-              .formatted(kind.replicas, kind.name));
-    }
-    pass(600);
-    check();
-    KINDS.forEach(
-        kind -> assertEquals(kind.replicas, running(kind.name).size(), () -> kind + " " + history));
+    recover();
+    assertEquals(List.of(), violations, () -> String.join("\n", history));
   }
 
   private void command(String line) {
@@ -117,42 +123,156 @@ class RandomDisksTest extends MeshctlOnSimulation {
     meshctl(line);
   }
 
-  private void create(Kind kind) {
+  private void create(Kind kind, String name) {
+    names.put(kind, name);
     command(
-        "service create -d --no-resolve-image --name %s --replicas %d %s image"
-            .formatted(kind.name, kind.replicas, kind.flags));
+        "service create -d --no-resolve-image --name %s --replicas %d --mount dst=/d,%s image"
+            .formatted(name, kind.replicas, kind.mount));
   }
 
-  private void disturb(Random random, Kind kind, int node) {
-    String update = "service update -d --no-resolve-image %s " + kind.name;
-    switch (random.nextInt(12)) {
-      case 0 -> command(update.formatted("--args v" + random.nextInt(9)));
-      case 1 ->
-          command(
-              update.formatted(
-                  kind.onDisk ? "--reserve-cpu " + 1000 * random.nextInt(2) : "--force"));
-      case 2 -> history.add(run("service rollback -d " + kind.name).toString());
-      case 3 -> command(update.formatted("--replicas " + random.nextInt(kind.replicas + 1)));
-      case 4 ->
-          crash(
-              task ->
-                  task.serviceName().equals(kind.name) && !downSince.containsKey(task.nodeId()));
-      case 5 -> {
-        command("service rm " + kind.name);
-        unreported.keySet().removeIf(slot -> slot.startsWith(kind.name));
-        create(kind);
+  private ServiceRecord service(Kind kind) {
+    return machine.service(Objects.requireNonNull(names.get(kind)));
+  }
+
+  private NodeRecord node(String host) {
+    return Objects.requireNonNull(machine.state().nodes().get(ids.get(host)));
+  }
+
+  private void update(Kind kind, String flags) {
+    command("service update -d --no-resolve-image %s %s".formatted(flags, names.get(kind)));
+  }
+
+  private void disturbService(Kind kind, String host) {
+    String name = service(kind).name();
+    boolean held = kind.source != null;
+    switch (random.nextInt(13)) {
+      case 0 -> update(kind, "--args v" + random.nextInt(9));
+      case 1 -> update(kind, held ? "--reserve-cpu " + 1000 * random.nextInt(2) : "--force");
+      case 2 -> history.add(run("service rollback -d " + name).toString());
+      case 3 -> update(kind, "--replicas " + random.nextInt(kind.replicas + 1));
+      case 4 -> crash(task -> task.serviceName().equals(name) && isReady(task.nodeId()));
+      case 5, 6 -> recreate(kind);
+      case 7 -> update(kind, "--force --update-order start-first --rollback-order start-first");
+      case 8, 9 -> constrain(kind, held ? randomConstraint(host) : "");
+      case 10 -> runJob(random.nextBoolean() ? "job-backup" : "job-migrate");
+      case 11 -> copyByHand(kind, host);
+      default -> move(kind, host);
+    }
+  }
+
+  private String randomConstraint(String host) {
+    return List.of("", "node.hostname==" + host, "node.hostname!=" + host, "node.labels.db==yes")
+        .get(random.nextInt(4));
+  }
+
+  private void constrain(Kind kind, String constraint) {
+    String removals =
+        Constraint.of(service(kind).spec().taskTemplate()).stream()
+            .filter(old -> !old.equals(constraint))
+            .map(old -> "--constraint-rm " + old + " ")
+            .collect(Collectors.joining());
+    update(kind, removals + (constraint.isEmpty() ? "" : "--constraint-add " + constraint));
+  }
+
+  /** The memory of a removed service is on its node, so that node has to be in the cluster. */
+  private void recreate(Kind kind) {
+    ServiceRecord old = service(kind);
+    if (!old.homes().values().stream().allMatch(home -> home.node(machine.state()) != null)) {
+      return;
+    }
+    command("service rm " + old.name());
+    boolean renames = kind.hasNamedVolume() && kind.replicas == 1;
+    create(kind, kind.name + (renames ? "-" + random.nextInt(3) : ""));
+  }
+
+  private void runJob(String name) {
+    boolean exists =
+        machine.state().services().values().stream().anyMatch(one -> one.name().equals(name));
+    command(
+        exists
+            ? "service update -d --force " + name
+            : "service create -d --no-resolve-image --mode replicated-job --name %s --mount dst=/d,%s image"
+                .formatted(name, JOBS.get(name)));
+  }
+
+  /** As an operator does before a new constraint. The bytes are as old as that copy. */
+  private void copyByHand(Kind kind, String host) {
+    if (kind.source != null && !disks.has(kind.source(1), host)) {
+      history.add("copy %s to %s by hand".formatted(kind.source(1), host));
+      disks.choose(kind.source(1), host, true);
+    }
+  }
+
+  /** Begins a move of the first slot, or ends the one that is copying. */
+  private void move(Kind kind, String host) {
+    ServiceRecord service = service(kind);
+    VolumeHome home = service.homes().get(1L);
+    SlotMove move = service.moves().get(1L);
+    if (move != null) {
+      endMove(service, move, random.nextInt(3) == 0);
+    } else if (kind.source != null && home != null && !home.nodeId().equals(ids.get(host))) {
+      boolean copies = kind.hasNamedVolume() && isReady(home.nodeId()) && random.nextInt(4) > 0;
+      if (copies) {
+        disks.beginCopy(kind.source(1), host);
+      } else {
+        disks.choose(kind.source(1), host, false);
       }
-      case 6 -> {
+      beginMove(service, 1, host, copies ? List.of(kind.source(1)) : List.of());
+    }
+  }
+
+  private void beginMove(ServiceRecord service, long slot, String host, List<String> volumes) {
+    history.add("move %s.%d to %s with %s".formatted(service.name(), slot, host, volumes));
+    VolumeHome home = service.homes().get(slot);
+    SlotMove move =
+        new SlotMove(
+            "move" + history.size(),
+            home == null ? "" : home.nodeId(),
+            node(host).id(),
+            volumes,
+            volumes.isEmpty() ? SlotMove.Phase.DONE : SlotMove.Phase.COPYING,
+            simulation.at());
+    machine.done(new Command.BeginMove(simulation.at(), service.id(), slot, move));
+    pass(5);
+  }
+
+  private void endMove(ServiceRecord service, SlotMove move, boolean cancel) {
+    if (move.phase() != SlotMove.Phase.COPYING) {
+      return;
+    }
+    boolean finishes = !cancel && isReady(move.from()) && isReady(move.to());
+    history.add((finishes ? "finish " : "cancel ") + move);
+    if (finishes) {
+      ClusterState state = machine.state();
+      disks.finishCopy(
+          move.volumes().getFirst(), state.hostname(move.from()), state.hostname(move.to()));
+    }
+    machine.done(new Command.EndMove(simulation.at(), service.id(), 1, move.id(), !finishes));
+    pass(5);
+  }
+
+  private void disturbNode(String host) {
+    String id = node(host).id();
+    switch (random.nextInt(10)) {
+      case 0 -> command("node update --availability drain " + id);
+      case 1 -> command("node update --availability pause " + id);
+      case 2 -> cutPower(host, null);
+      case 3 -> rejoin(host);
+      case 4 ->
+          command(
+              "node update --label-add db=%s %s"
+                  .formatted(random.nextBoolean() ? "yes" : "no", id));
+      case 5 -> {
         history.add("new leader");
         simulation.newLeader();
       }
-      case 7 -> setAvailability(node, random.nextBoolean() ? "pause" : "drain");
-      case 8 -> cutPower(node);
-      default -> {
-        boot(node);
-        setAvailability(node, "active");
-      }
+      default -> boot(host);
     }
+  }
+
+  private boolean isReady(String nodeId) {
+    NodeRecord node = machine.state().nodes().get(nodeId);
+    return node != null && node.status() == NodeRecord.NodeState.READY;
   }
 
   private void crash(Predicate<TaskRecord> which) {
@@ -162,104 +282,122 @@ class RandomDisksTest extends MeshctlOnSimulation {
     }
   }
 
-  private void setAvailability(int node, String value) {
-    String id = "n" + node;
-    if (value.equals("drain")) {
-      drained.add(id);
-    }
-    excuse();
-    command("node update --availability " + value + " host" + node);
-    excuse();
-    var _ = value.equals("drain") || drained.remove(id);
-    var _ = value.equals("pause") ? paused.add(id) : paused.remove(id);
-  }
-
   /** Tasks without data on the disk must run elsewhere as soon as on Swarm. */
-  private void cutPower(int node) {
-    String id = "n" + node;
-    if (downSince.putIfAbsent(id, simulation.now()) != null) {
-      return;
-    }
+  private void cutPower(String host, @Nullable String message) {
+    String id = node(host).id();
     history.add("lose " + id);
     List<TaskRecord> stateless =
         simulation.tasks(
             task ->
-                task.nodeId().equals(id) && task.running() && !kindOf(task.serviceName()).onDisk);
-    excuse();
-    loseNode(node);
+                isReady(id) && task.nodeId().equals(id) && task.running() && source(task) == null);
+    machine.done(
+        new Command.SetNodeStatus(simulation.at(), id, NodeRecord.NodeState.DOWN, message));
     pass(2);
-    boolean hasNode =
-        Stream.of("n1", "n2", "n3")
-            .anyMatch(
-                one ->
-                    !downSince.containsKey(one) && !drained.contains(one) && !paused.contains(one));
-    for (TaskRecord lost : stateless) {
-      if (hasNode
-          && simulation
-              .tasks(
-                  task -> task.sharesSlotWith(lost) && task.running() && !task.nodeId().equals(id))
-              .isEmpty()) {
+    boolean hasNode = HOSTS.stream().map(this::node).anyMatch(n -> isReady(n.id()) && n.active());
+    for (TaskRecord lost : hasNode ? stateless : List.<TaskRecord>of()) {
+      if (simulation
+          .tasks(task -> task.sharesSlotWith(lost) && task.running() && !task.nodeId().equals(id))
+          .isEmpty()) {
         violations.add(lost.name() + " does not fail over");
       }
     }
   }
 
-  private void boot(int node) {
-    String id = "n" + node;
-    excuse();
-    if (downSince.remove(id) != null) {
+  private void boot(String host) {
+    String id = node(host).id();
+    if (!isReady(id)) {
       history.add("boot " + id);
       crash(task -> task.nodeId().equals(id));
-      returnNode(node);
+      machine.done(
+          new Command.SetNodeStatus(simulation.at(), id, NodeRecord.NodeState.READY, null));
+    }
+    command("node update --availability active " + id);
+  }
+
+  /** A worker leaves, and joins again with another ID. Its old record may be removed. */
+  private void rejoin(String host) {
+    NodeRecord old = node(host);
+    if (old.manager()) {
+      return;
+    }
+    cutPower(host, NodeCondition.LEFT.text());
+    crash(task -> task.nodeId().equals(old.id()));
+    if (random.nextBoolean() && old.removedVolumes() == null) {
+      command("node rm " + old.id());
+    }
+    String id = "r" + history.size() + host;
+    ids.put(host, id);
+    machine.done(
+        new Command.UpsertNode(
+            simulation.at(), id, old.spec(), old.description(), old.vtep(), old.controlAddress()));
+    boot(host);
+  }
+
+  /** Repairs the nodes, and chooses the newest data for each slot that still waits. */
+  private void recover() {
+    HOSTS.forEach(this::boot);
+    for (Kind kind : KINDS) {
+      ServiceRecord service = service(kind);
+      service.moves().values().forEach(move -> endMove(service, move, true));
+      constrain(kind, "");
+      update(kind, "--reserve-cpu 0 --force --replicas " + kind.replicas);
+    }
+    pass(600);
+    for (Kind kind : KINDS) {
+      String name = service(kind).name();
+      for (TaskRecord task :
+          simulation.tasks(one -> one.serviceName().equals(name) && one.wanted())) {
+        if (task.nodeId().isEmpty()) {
+          assertTrue(String.valueOf(task.status().err()).contains("--no-copy"), task::toString);
+          String source = kind.source(task.slot());
+          String host = Objects.requireNonNullElse(disks.holder(source), "host1");
+          beginMove(service(kind), task.slot(), host, List.of());
+        }
+      }
+      pass(60);
+      assertEquals(kind.replicas, running(name).size(), () -> kind + " " + history);
     }
   }
 
-  private static Kind kindOf(String slot) {
-    return KINDS.stream().filter(kind -> slot.startsWith(kind.name)).findFirst().orElseThrow();
+  private static Kind kindOf(TaskRecord task) {
+    return KINDS.stream()
+        .filter(kind -> task.serviceName().startsWith(kind.name))
+        .findFirst()
+        .orElse(KINDS.getFirst());
   }
 
-  private void excuse() {
-    bytes.forEach(
-        (slot, node) -> {
-          Instant down = downSince.get(node);
-          if (drained.contains(node)
-              || (down != null
-                  && !(kindOf(slot).waits && simulation.now().isBefore(down.plus(VOLUME_WAIT))))) {
-            excused.add(slot);
-          }
-        });
+  private static @Nullable String source(TaskRecord task) {
+    Kind kind = kindOf(task);
+    return kind.source == null ? null : kind.source(task.slot());
   }
 
-  /** Each task writes to its node's disk as soon as it runs. */
+  private TaskScript script(TaskRecord task) {
+    return TaskScript.parse(task.jobIteration() == null ? kindOf(task).script : "run=1s");
+  }
+
+  private SourceChecks.Result check(NodeRecord node, List<Containers.Mount> mounts) {
+    String name = String.valueOf(mounts.getFirst().source());
+    boolean has = disks.has(name.equals("e") ? "/e" : name, node.hostname());
+    return new SourceChecks.Result(
+        has ? SourceChecks.Verdict.PRESENT : SourceChecks.Verdict.MISSING, name);
+  }
+
+  /** Each task of a service writes to its node's disk as soon as it runs. Jobs only check it. */
   private void observe(ClusterState state) {
     for (TaskRecord task : state.tasks().values()) {
-      if (task.status().started() && kindOf(task.serviceName()).onDisk && started.add(task.id())) {
-        String slot = task.serviceName() + "." + task.slot();
-        excuse();
-        String before = bytes.put(slot, task.nodeId());
-        if (before != null && !before.equals(task.nodeId())) {
-          unreported.put(slot, before.replace("n", "host"));
-          if (!excused.contains(slot)) {
-            violations.add(
-                "%s has left its data on %s for %s".formatted(slot, before, task.nodeId()));
-          }
+      String source = source(task);
+      if (source != null && task.status().started() && started.add(task.id())) {
+        String host = state.hostname(task.nodeId());
+        history.add("  %s starts on %s".formatted(task.name(), host));
+        if (!disks.isCurrent(source, host) && !disks.isChosen(source, host)) {
+          violations.add(
+              "%s starts on %s, but its data is on %s"
+                  .formatted(task.name(), host, disks.holder(source)));
         }
-        excused.remove(slot);
+        if (task.jobIteration() == null) {
+          disks.write(source, host);
+        }
       }
     }
-  }
-
-  private void check() {
-    String findings = findings();
-    unreported.forEach(
-        (slot, node) -> {
-          if (!Pattern.compile(slot + " has moved to \\w+, [^\\]]* is still on " + node)
-              .matcher(findings)
-              .find()) {
-            violations.add(slot + " has left " + node + " silently");
-          }
-        });
-    unreported.clear();
-    assertEquals(List.of(), violations, () -> String.join("\n", history));
   }
 }

@@ -154,6 +154,17 @@ class ServiceRebalanceTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void namedServiceMovesOnlyAsManyTasksAsSpreadIt() {
+    loseNode(2);
+    loseNode(3);
+    givenService("others", "--replicas 2", "");
+    givenService("web", "--replicas 2", "");
+    returnNode(2);
+    returnNode(3);
+    run(REBALANCE).assertPrints("web: moved 1 task");
+  }
+
+  @Test
   void endsIfTheNewNodeStaysUnready() {
     givenUnbalanced("--update-order start-first");
     after(1, () -> silenceNode(3));

@@ -115,7 +115,8 @@ final class DryRunTest extends ApiOnSocket {
 
   private void limitStateToOneMebibyte() {
     long version = Objects.requireNonNull(machine.state().cluster()).version();
-    SwarmSettings settings = new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null, null);
+    SwarmSettings settings =
+        new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null, null, null);
     machine.done(new Command.UpdateCluster(TestCluster.AT, version, 5, null, settings));
   }
 

@@ -50,7 +50,7 @@ public final class TestCluster {
     node(i, CommandFormat.labels());
   }
 
-  private void node(int i, Map<String, String> engineLabels) {
+  public void node(int i, Map<String, String> engineLabels) {
     done(
         new Command.UpsertNode(
             AT,

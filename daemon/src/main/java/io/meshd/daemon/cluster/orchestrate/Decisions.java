@@ -14,6 +14,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.view.StartOrder;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -117,13 +118,14 @@ final class Decisions {
           }
         });
     NodePicker picker = new NodePicker(state, now, loads, removedPorts, failures);
+    VolumeWriters writers = new VolumeWriters(state);
     List<Plan> plans = new ArrayList<>();
     for (String id :
         Sets.union(due, waitingForLoads).stream().sorted(oldestFirst(state)).toList()) {
       if (!due.contains(id) && !loadsChanged && !picker.hasPlaced()) {
         continue;
       }
-      Plan plan = decide(state, id, picker, now);
+      Plan plan = decide(writers, id, picker, now);
       if (!plan.steps().isEmpty()) {
         plans.add(plan);
       }
@@ -135,7 +137,8 @@ final class Decisions {
   }
 
   /** Decides on one service, and notes when it has to be looked at again. */
-  private Plan decide(ClusterState state, String id, NodePicker picker, Instant now) {
+  private Plan decide(VolumeWriters writers, String id, NodePicker picker, Instant now) {
+    ClusterState state = writers.state();
     ServiceRecord service = state.services().get(id);
     List<TaskRecord> tasks = tasksByService.of(state.tasks(), id);
     Set<Step> delayed = problems.delayed(id, now);
@@ -146,7 +149,7 @@ final class Decisions {
       }
     } else if (!plan.delays(Step.DECIDE)) {
       try {
-        reconcile(state, service, tasks, picker, plan);
+        reconcile(writers, service, tasks, picker, plan);
       } catch (RuntimeException | StackOverflowError e) {
         problems.failed(id, Step.DECIDE, "internal error: " + e, e, now);
         plan = new Plan(id, service, now, ids, delayed);
@@ -186,13 +189,20 @@ final class Decisions {
   }
 
   private void reconcile(
-      ClusterState state,
+      VolumeWriters writers,
       ServiceRecord service,
       List<TaskRecord> tasks,
       NodePicker picker,
       Plan plan) {
     if (!FailedSpec.drop(service, plan)) {
-      new ServiceTasks(state, service, picker, plan, starts, startOrder.obstacle(state, service))
+      new ServiceTasks(
+              writers,
+              service,
+              picker,
+              plan,
+              starts,
+              sources,
+              startOrder.obstacle(writers.state(), service))
           .reconcile(
               tasks.stream().filter(task -> task.desiredState() != TaskState.REMOVE).toList());
     }

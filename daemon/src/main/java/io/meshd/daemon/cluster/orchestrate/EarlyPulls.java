@@ -1,6 +1,5 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
@@ -128,20 +127,18 @@ final class EarlyPulls {
         slot,
         _ ->
             slot.live.stream()
-                .filter(this::needsPull)
+                .filter(old -> needsPull(old) && !placement.startsFirst(slot))
                 .findFirst()
                 .map(old -> placement.candidates(slot, old))
                 .orElse(List.of()));
   }
 
   private boolean needsPull(TaskRecord old) {
-    Services.UpdateConfig config = service.updateConfig();
     return old.status().started()
         && !Objects.equals(
             old.spec().containerSpec().image(),
             service.spec().taskTemplate().containerSpec().image())
         && ServiceSpecs.container(service.spec())
-        && (config == null || !config.startsFirst())
         && service.mayBeUpdating()
         && CommandFormat.agreed(state) >= CommandFormat.EARLY_PULLS;
   }

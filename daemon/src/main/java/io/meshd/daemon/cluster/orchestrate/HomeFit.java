@@ -1,11 +1,15 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +18,13 @@ import org.jspecify.annotations.Nullable;
  * Keeps a stop-first update from stopping a task whose replacement cannot run on the node with its
  * data. The update fails instead, as for an image that {@link EarlyPulls} cannot get.
  */
-record HomeFit(ServiceRecord service, Plan plan, NodePicker picker, VolumeHomes homes) {
+record HomeFit(
+    ClusterState state,
+    ServiceRecord service,
+    Plan plan,
+    NodePicker picker,
+    SlotPlacement placement,
+    VolumeHomes homes) {
   /** The same deploy may be about to free the capacity or the port. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
@@ -29,24 +39,37 @@ record HomeFit(ServiceRecord service, Plan plan, NodePicker picker, VolumeHomes 
 
   /** Why the slot's task must not stop now, or null. */
   @Nullable String obstacle(Slot slot) {
-    Services.UpdateConfig config = service.updateConfig();
     TaskRecord old = slot.live.size() == 1 ? slot.live.getFirst() : null;
     if (old == null
         || !old.status().started()
-        || service.isUpToDate(old)
-        || (config != null && config.startsFirst())) {
+        || (service.isUpToDate(old) && !Constraint.newlyExclude(state, service, old))
+        || homes.startsFirst(slot)) {
       return null;
     }
-    NodeRecord home = homes.required(slot);
-    if (home == null || !home.id().equals(old.nodeId()) || homes.waitFor(home, slot) != null) {
-      return null;
-    }
-    String why = home.active() ? picker.obstacleInPlaceOf(old, service, home) : "it is paused";
-    if (why == null) {
+    SlotHold hold = homes.of(slot);
+    NodeRecord home = hold.homes().size() == 1 ? hold.homes().getFirst().node(state) : null;
+    String why =
+        home == null || !home.id().equals(old.nodeId()) ? null : why(slot, hold, old, home);
+    if (home == null || why == null) {
       return null;
     }
     picker.watchEverything();
     return "%s, %s: %s".formatted(UNFIT, home.hostname(), why);
+  }
+
+  private @Nullable String why(Slot slot, SlotHold hold, TaskRecord old, NodeRecord home) {
+    return switch (hold.reason()) {
+      case AT_HOME -> picker.obstacleInPlaceOf(old, service, home);
+      case PAUSED -> "it is paused";
+      case EXCLUDED -> {
+        NewHome next = placement.newHome(slot, hold, service);
+        yield next.node() != null
+            ? null
+            : "the constraints exclude it, and %s; %s"
+                .formatted(next.why(), WaitingSlot.howToMove(service, slot.number, hold));
+      }
+      default -> null;
+    };
   }
 
   /** The {@link #obstacle}, once it has lasted. */

@@ -312,10 +312,10 @@ final class NodePicker {
   }
 
   /** The nodes that could take a task's replacement once it has ended, the best first. */
-  List<NodeRecord> forReplacementOf(ServiceRecord service, TaskRecord old) {
+  List<NodeRecord> forReplacementOf(ServiceRecord service, @Nullable TaskRecord old) {
     wait = Comparators.max(wait, Wait.LOADS);
     Demand demand = demand(service, service.spec().taskTemplate());
-    List<TaskRecord> leaving = old.reachable() ? List.of(old) : List.of();
+    List<TaskRecord> leaving = old != null && old.reachable() ? List.of(old) : List.of();
     return nodes().stream()
         .filter(
             node ->
@@ -331,7 +331,7 @@ final class NodePicker {
                 service,
                 node -> tasksOf(service, node) - countOn(node, leaving),
                 Set.of(),
-                old.nodeId()))
+                old == null ? "" : old.nodeId()))
         .toList();
   }
 
@@ -368,11 +368,6 @@ final class NodePicker {
     }
   }
 
-  /** See {@link RecentFailures#mountFailures}. */
-  int mountFailures(TaskRecord task, NodeRecord node) {
-    return recentFailures.mountFailures(task, node.id());
-  }
-
   /** See {@link RecentFailures#rejectedBy}. */
   Set<String> rejectedBy(TaskRecord task) {
     return recentFailures.rejectedBy(task);
@@ -384,27 +379,27 @@ final class NodePicker {
 
   /** {@code leaving}: how many tasks of the service do not count on a node. */
   private Comparator<NodeRecord> crowding(
-      ServiceRecord service, ToIntFunction<NodeRecord> leaving) {
+      ServiceRecord service, ToIntFunction<NodeRecord> leaving, boolean byTotals) {
     ToIntFunction<NodeRecord> staying = node -> tasksOf(service, node) - leaving.applyAsInt(node);
     return new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
         .comparator()
         .thenComparingInt(staying)
-        .thenComparingInt(node -> allTasks(node) - leaving.applyAsInt(node));
+        .thenComparingInt(node -> byTotals ? allTasks(node) - leaving.applyAsInt(node) : 0);
   }
 
   /** The ready and active nodes, those with most tasks of the service first. */
   List<NodeRecord> mostCrowded(ServiceRecord service) {
     return nodes().stream()
         .filter(NodePicker::available)
-        .sorted(crowding(service, _ -> 0).reversed())
+        .sorted(crowding(service, _ -> 0, true).reversed())
         .toList();
   }
 
   /**
    * The node that a task of {@code from} would get now, and counts it there; null unless that
-   * spreads the service more evenly, or else the tasks of all services.
+   * spreads the service more evenly, or else, with {@code byTotals}, the tasks of all services.
    */
-  @Nullable NodeRecord pickBetter(ServiceRecord service, NodeRecord from) {
+  @Nullable NodeRecord pickBetter(ServiceRecord service, NodeRecord from, boolean byTotals) {
     Demand demand = demand(service, service.spec().taskTemplate());
     ToIntFunction<NodeRecord> leaving = node -> node.id().equals(from.id()) ? 1 : 0;
     NodeRecord best =
@@ -414,7 +409,7 @@ final class NodePicker {
                 .toList(),
             order(
                 service, node -> tasksOf(service, node) - leaving.applyAsInt(node), Set.of(), ""));
-    if (crowding(service, leaving).compare(best, from) >= 0) {
+    if (crowding(service, leaving, byTotals).compare(best, from) >= 0) {
       return null;
     }
     var _ = place(demand, best.id());

@@ -15,6 +15,8 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,11 +35,14 @@ public final class Rebalancing {
   private final ClusterState state;
   private final ServiceRecord service;
   private final List<TaskRecord> tasks;
+  private final boolean evensTotals;
 
   /** A running task, its node, and the node for its replacement. */
   public record Move(TaskRecord task, NodeRecord from, NodeRecord to) {}
 
-  public Rebalancing(ClusterState state, ServiceRecord service) {
+  /** {@code evensTotals}: whether a move may also serve to even out the tasks of all services. */
+  public Rebalancing(ClusterState state, ServiceRecord service, boolean evensTotals) {
+    this.evensTotals = evensTotals;
     this.state = state;
     this.service = service;
     tasks =
@@ -69,9 +74,20 @@ public final class Rebalancing {
     if (slots.size() < 2) {
       return "it has fewer than two running tasks";
     }
-    return LocalVolumes.holdAnySlot(state, service) && !force
+    return !force && hasLocalData()
         ? "it has a writable mount, whose data would stay behind (to move it anyway, name it and add --force)"
         : null;
+  }
+
+  private boolean hasLocalData() {
+    VolumeWriters writers = new VolumeWriters(state);
+    return !LocalVolumes.names(service).isEmpty()
+        || service.homes().entrySet().stream()
+            .map(
+                one ->
+                    SlotHold.of(
+                        writers, service, one.getKey(), one.getValue(), List.of(), Instant.EPOCH))
+            .anyMatch(hold -> hold.reason() != SlotHold.Reason.NO_DATA);
   }
 
   private boolean isChanging(TaskRecord task) {
@@ -96,7 +112,7 @@ public final class Rebalancing {
     failures.follow(state);
     NodePicker picker = new NodePicker(state, now, loads, new RemovedPorts(), failures);
     for (ServiceRecord other : earlier) {
-      var _ = new Rebalancing(state, other).plan(picker, loads);
+      var _ = new Rebalancing(state, other, evensTotals).plan(picker, loads);
     }
     return plan(picker, loads);
   }
@@ -117,7 +133,8 @@ public final class Rebalancing {
 
   private @Nullable Move next(NodePicker picker, ListMultimap<String, TaskRecord> unmoved) {
     for (NodeRecord from : picker.mostCrowded(service)) {
-      NodeRecord to = unmoved.containsKey(from.id()) ? picker.pickBetter(service, from) : null;
+      NodeRecord to =
+          unmoved.containsKey(from.id()) ? picker.pickBetter(service, from, evensTotals) : null;
       if (to != null) {
         String target = to.id();
         List<TaskRecord> there = unmoved.get(from.id());
@@ -135,7 +152,7 @@ public final class Rebalancing {
 
   private boolean hasLeftVolume(TaskRecord task, String nodeId) {
     VolumeHome home = service.homes().get(task.slot());
-    return home != null && home.left().containsKey(nodeId);
+    return home != null && home.oldCopies().containsKey(nodeId);
   }
 
   /** The first moves, as many as the service updates at a time. */

@@ -49,9 +49,6 @@ final class RecentFailures {
     int length;
     final Set<String> rejectedBy = new HashSet<>();
 
-    /** By node, since the last failure for another reason. */
-    final Map<String, Integer> ofMounts = new HashMap<>();
-
     Streak(long specVersion) {
       this.specVersion = specVersion;
     }
@@ -123,11 +120,6 @@ final class RecentFailures {
     streak.byNode.merge(task.nodeId(), 1, Integer::sum);
     streak.last = at;
     streak.length++;
-    if (task.status().couldNotMount()) {
-      streak.ofMounts.merge(task.nodeId(), 1, Integer::sum);
-    } else {
-      streak.ofMounts.clear();
-    }
     if (task.status().state() == TaskState.REJECTED) {
       streak.rejectedBy.add(task.nodeId());
     }
@@ -142,12 +134,6 @@ final class RecentFailures {
   Set<String> rejectedBy(TaskRecord task) {
     List<Streak> ofSlot = streaks.getOrDefault(task.serviceId(), Map.of()).get(task.slot());
     return ofSlot == null ? Set.of() : ofSlot.getLast().rejectedBy;
-  }
-
-  /** How often in a row that task's slot has failed to mount something on the node. */
-  int mountFailures(TaskRecord task, String nodeId) {
-    List<Streak> ofSlot = streaks.getOrDefault(task.serviceId(), Map.of()).get(task.slot());
-    return ofSlot == null ? 0 : ofSlot.getLast().ofMounts.getOrDefault(nodeId, 0);
   }
 
   Counts of(ServiceRecord service, Instant now) {

@@ -53,6 +53,7 @@ final class RollingUpdate {
   private final Succession succession;
   private final EarlyPulls pulls;
   private final HomeFit fit;
+  private final VolumeHomes homes;
 
   /**
    * @param create creates a task for a slot
@@ -65,6 +66,7 @@ final class RollingUpdate {
       Succession succession,
       EarlyPulls pulls,
       HomeFit fit,
+      VolumeHomes homes,
       Consumer<Slot> create) {
     this.service = service;
     this.plan = plan;
@@ -74,6 +76,7 @@ final class RollingUpdate {
     this.succession = succession;
     this.pulls = pulls;
     this.fit = fit;
+    this.homes = homes;
     Services.UpdateConfig chosen = service.updateConfig();
     config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
   }
@@ -135,13 +138,22 @@ final class RollingUpdate {
     explainWait(unfit == null ? pulls.progress() : IN_PROGRESS + ", but " + unfit);
   }
 
-  /** Whether the pause was for unhealthy tasks, which have all become healthy since. */
+  /**
+   * Whether the pause was for unhealthy tasks, which have all become healthy since, or for slots
+   * that a move has taken to a suitable node.
+   */
   private boolean hasRecovered(Collection<Slot> slots) {
+    boolean unfit = HomeFit.causeIn(service.updateStatus()) != null;
     return slots.stream().noneMatch(this::needsUpdate)
         && !slots.isEmpty()
         && slots.stream()
             .map(updated::first)
-            .allMatch(first -> first != null && first.status().reports(TaskHealth.HEALTHY));
+            .allMatch(
+                first ->
+                    first != null
+                        && (unfit
+                            ? first.status().runsWell()
+                            : first.status().reports(TaskHealth.HEALTHY)));
   }
 
   /** Says why the update waits, or takes back a reason that no longer holds. */
@@ -221,7 +233,7 @@ final class RollingUpdate {
 
   private void replace(Slot slot) {
     slot.ended.forEach(task -> plan.end(task, TaskState.SHUTDOWN));
-    if (config.startsFirst() || slot.live.isEmpty()) {
+    if (slot.live.isEmpty() || homes.startsFirst(slot)) {
       // Ends tasks of an earlier update that never had clients.
       for (TaskRecord task : new ArrayList<>(slot.live)) {
         if (!task.status().answers()) {

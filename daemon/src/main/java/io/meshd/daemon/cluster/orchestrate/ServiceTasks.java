@@ -11,6 +11,7 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.machine.SlotAddresses;
 import io.meshd.daemon.state.view.StartOrder;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -62,21 +63,22 @@ final class ServiceTasks {
   private @Nullable SlotAddresses addresses;
 
   ServiceTasks(
-      ClusterState state,
+      VolumeWriters writers,
       ServiceRecord service,
       NodePicker picker,
       Plan plan,
       TaskStarts starts,
+      SourceChecks sources,
       @Nullable String awaitedService) {
-    this.state = state;
+    this.state = writers.state();
     this.service = service;
     this.picker = picker;
     this.plan = plan;
     this.starts = starts;
-    this.homes = new VolumeHomes(state, service, plan);
-    this.placement = new SlotPlacement(state, service, picker, homes);
+    this.homes = new VolumeHomes(writers, service, plan);
+    this.placement = new SlotPlacement(writers, service, plan, picker, homes, sources);
     this.pulls = new EarlyPulls(state, service, plan, placement);
-    this.fit = new HomeFit(service, plan, picker, homes);
+    this.fit = new HomeFit(state, service, plan, picker, placement, homes);
     this.slotBuilder = new SlotBuilder(state, service, plan, placement);
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
@@ -119,7 +121,7 @@ final class ServiceTasks {
     tasks.stream()
         .collect(Collectors.groupingBy(TaskRecord::slot))
         .forEach((number, of) -> bySlot.put(number, slotBuilder.build(number, "", of)));
-    homes.record(bySlot.values());
+    homes.record(bySlot);
     int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {
       scale(bySlot, ServiceSpecs.replicas(service.spec()), newSlots);
@@ -134,11 +136,10 @@ final class ServiceTasks {
     bySlot.values().stream()
         .filter(slot -> slot.vacant() && !slot.finished())
         .sorted(
-            Comparator.comparing(
-                slot -> homes.required(slot) == null)) // those with no choice first
+            Comparator.comparing(slot -> homes.of(slot).mayLeave())) // those with no choice first
         .forEach(this::create);
     schedule(bySlot.values());
-    new RollingUpdate(service, plan, starts, updated, succession, pulls, fit, this::create)
+    new RollingUpdate(service, plan, starts, updated, succession, pulls, fit, homes, this::create)
         .advance(bySlot.values(), startWait.ofUpdate());
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
@@ -288,6 +289,7 @@ final class ServiceTasks {
             succession,
             pulls,
             fit,
+            homes,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
         .advance(inUse, startWait.ofUpdate());
     // Tasks are left if their node is not eligible any more, or no update waits for it.

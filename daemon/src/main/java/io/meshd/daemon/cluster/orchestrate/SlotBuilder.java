@@ -14,6 +14,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import java.time.Duration;
@@ -69,7 +70,10 @@ final class SlotBuilder {
 
   private void classify(Slot slot, TaskRecord task) {
     boolean ended = task.status().state().terminal();
-    if (task.wanted() && !ended) {
+    if (task.wanted() && !task.nodeId().isEmpty() && isMoving(slot)) {
+      plan.end(task, TaskState.SHUTDOWN);
+      slot.restartBlocked = true;
+    } else if (task.wanted() && !ended) {
       keepOrEvict(slot, task);
     } else if (task.wanted() && task.status().state() == TaskState.ORPHANED) {
       end(slot, task);
@@ -80,6 +84,11 @@ final class SlotBuilder {
     } else if (!ended) {
       giveUp(slot, task);
     }
+  }
+
+  private boolean isMoving(Slot slot) {
+    SlotMove move = service.moves().get(slot.number);
+    return move != null && move.phase() != SlotMove.Phase.CANCELLED;
   }
 
   /**

@@ -4,15 +4,17 @@ import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.volume.LocalVolumes;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.VolumeWriters;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,44 +26,87 @@ import org.jspecify.annotations.Nullable;
  * volumes, and avoids nodes that have rejected it or cannot get its image.
  */
 final class SlotPlacement {
-  /** In a row, after which a slot tries whether other nodes have its storage. */
-  private static final int MOUNT_FAILURES = 3;
-
+  private final VolumeWriters writers;
   private final ClusterState state;
   private final ServiceRecord service;
+  private final Plan plan;
   private final NodePicker picker;
   private final VolumeHomes homes;
+  private final SourceChecks sources;
 
   /** The nodes that can take a new task; found when the first rejected one needs them. */
   private @Nullable List<String> suitable;
 
-  SlotPlacement(ClusterState state, ServiceRecord service, NodePicker picker, VolumeHomes homes) {
-    this.state = state;
+  SlotPlacement(
+      VolumeWriters writers,
+      ServiceRecord service,
+      Plan plan,
+      NodePicker picker,
+      VolumeHomes homes,
+      SourceChecks sources) {
+    this.writers = writers;
+    this.state = writers.state();
     this.service = service;
+    this.plan = plan;
     this.picker = picker;
     this.homes = homes;
+    this.sources = sources;
   }
 
   /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set)}. */
   NodePicker.Choice pick(Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
     TaskRecord model = model(slot);
     ServiceRecord version = model == null ? service : service.asOf(model);
-    // Beside an old task, as with start-first, it would be a second writer there.
+    SlotHold hold = homes.of(slot, version);
+    // Beside an old task, as with start-first, a slot that is not held avoids a second writer.
     boolean alone = slot.live.stream().allMatch(other -> other.nodeId().isEmpty());
-    NodeRecord home = alone ? homes.required(slot) : null;
-    Set<String> avoided = new HashSet<>(rejectedBy(slot));
-    if (home != null && hasLostStorage(slot, home)) {
-      avoided.add(home.id());
-    } else if (home != null) {
-      NodePicker.Choice there = picker.pick(version, task, home);
-      return there.nodeId().isEmpty()
-          ? new NodePicker.Choice("", explainWait(slot, home, there))
-          : there;
+    NodePicker.Choice choice;
+    if (!hold.mayLeave() && (alone || hold.held())) {
+      choice = pickWithData(slot, hold, version, task);
+    } else {
+      Set<String> avoided = new HashSet<>(rejectedBy(slot));
+      service.pulls().keySet().stream()
+          .filter(id -> EarlyPulls.hasFailed(service, id))
+          .forEach(avoided::add);
+      choice = picker.pick(version, task, leaving, avoided);
     }
-    service.pulls().keySet().stream()
-        .filter(id -> EarlyPulls.hasFailed(service, id))
-        .forEach(avoided::add);
-    return picker.pick(version, task, leaving, avoided);
+    NodeRecord node = state.nodes().get(choice.nodeId());
+    if (node != null && homes.hold()) {
+      writers.place(service, slot.number, node);
+    } else if (node == null && LocalVolumes.areTracked(service)) {
+      picker.watchEverything(); // a writer of its volume may appear
+    }
+    return choice;
+  }
+
+  private NodePicker.Choice pickWithData(
+      Slot slot, SlotHold hold, ServiceRecord version, Services.TaskSpec task) {
+    NodeRecord node = hold.requiredNode(state);
+    String detail = null;
+    if (hold.reason() == SlotHold.Reason.EXCLUDED) {
+      NewHome next = newHome(slot, hold, version);
+      node = next.node();
+      detail = next.why();
+    }
+    if (node != null) {
+      NodePicker.Choice there = picker.pick(version, task, node);
+      if (!there.nodeId().isEmpty()) {
+        return there;
+      }
+      detail = there.why();
+    }
+    return picker.postpone(WaitingSlot.of(writers, service, slot.number, hold, detail).error());
+  }
+
+  /** Where a held slot may go whose node the constraints of that version exclude. */
+  NewHome newHome(Slot slot, SlotHold hold, ServiceRecord version) {
+    List<NodeRecord> candidates = picker.forReplacementOf(version, slot.lastPlaced());
+    return NewHome.find(version, slot.number, hold, candidates, sources, plan);
+  }
+
+  /** See {@link VolumeHomes#startsFirst}. */
+  boolean startsFirst(Slot slot) {
+    return homes.startsFirst(slot);
   }
 
   /**
@@ -71,51 +116,35 @@ final class SlotPlacement {
   @Nullable TaskRecord model(Slot slot) {
     TaskRecord newest = slot.newest();
     return newest != null
-            && !service.isUpToDate(newest)
+            && !(service.isUpToDate(newest)
+                && Constraint.of(newest.spec())
+                    .equals(Constraint.of(service.spec().taskTemplate())))
             && service.updatePaused()
             && HomeFit.causeIn(service.updateStatus()) != null
             && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA
+            && mayRunAtHome(slot, newest)
         ? newest
         : null;
   }
 
-  private boolean hasLostStorage(Slot slot, NodeRecord home) {
-    TaskRecord last = slot.lastPlaced();
-    return last != null
-        && last.status().couldNotMount()
-        && picker.mountFailures(last, home) >= MOUNT_FAILURES
-        && homes.mayLeaveFailingMounts(slot);
-  }
-
-  private String explainWait(Slot slot, NodeRecord home, NodePicker.Choice there) {
-    Duration wait = homes.waitFor(home, slot);
-    picker.watchEverything(); // the cluster's settings can end the wait too
-    String why =
-        home.status() == NodeRecord.NodeState.DOWN
-            ? "it is down"
-            : home.active() ? there.why() : "it is paused";
-    String limit =
-        wait == null
-            ? (service.runningUpdate() != null && home.active()
-                    ? "if its update is the cause, roll that back; "
-                    : "")
-                + "to move without its data, drain that node"
-            : "it moves without its data at %s, or when that node is drained"
-                .formatted(
-                    Times.parse(home.updatedAt(), Instant.EPOCH)
-                        .plus(wait)
-                        .truncatedTo(ChronoUnit.SECONDS));
-    return "waiting for node %s, which has its volume: %s%s"
-        .formatted(
-            home.hostname(), why, LocalVolumes.isMovable(state, service) ? "; " + limit : "");
+  /** False once a move has taken the slot to a node that only the service's spec allows. */
+  private boolean mayRunAtHome(Slot slot, TaskRecord model) {
+    SlotMove move = service.moves().get(slot.number);
+    VolumeHome home = service.homes().get(slot.number);
+    NodeRecord node =
+        state.nodes().get(move != null ? move.to() : home != null ? home.nodeId() : "");
+    return node == null || Constraint.allMatch(Constraint.of(model.spec()), node);
   }
 
   /** The nodes that the replacement of a running task may get, the most likely first. */
   List<NodeRecord> candidates(Slot slot, TaskRecord old) {
     picker.watchEverything();
-    NodeRecord home = homes.required(slot);
-    if (home != null) {
-      return List.of(home);
+    SlotHold hold = homes.of(slot);
+    if (!hold.mayLeave()) {
+      boolean excluded = hold.reason() == SlotHold.Reason.EXCLUDED;
+      return Stream.ofNullable(
+              excluded ? newHome(slot, hold, service).node() : hold.requiredNode(state))
+          .toList();
     }
     List<NodeRecord> found =
         ServiceSpecs.global(service.spec()) ? List.of() : picker.forReplacementOf(service, old);
@@ -136,7 +165,7 @@ final class SlotPlacement {
               .map(NodeRecord::id)
               .toList();
     }
-    return !tried.containsAll(suitable) && homes.required(slot) == null;
+    return !tried.containsAll(suitable) && homes.of(slot).mayLeave();
   }
 
   private Set<String> rejectedBy(Slot slot) {

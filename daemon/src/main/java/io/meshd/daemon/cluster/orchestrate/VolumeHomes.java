@@ -1,41 +1,35 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.api.Containers;
-import io.meshd.api.MountData;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.Constraint;
-import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.LocalVolumes;
-import io.meshd.daemon.state.volume.RemovedVolumes;
-import io.meshd.daemon.state.volume.SlotSource;
-import java.time.Duration;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link VolumeHome}s of a service up to date, and says which slots must return there.
+ * Keeps the {@link VolumeHome}s of a service up to date with its tasks and its moves, and gives the
+ * {@link SlotHold} of each slot.
  */
 final class VolumeHomes {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeHomes.class);
@@ -43,19 +37,15 @@ final class VolumeHomes {
   /** Slots in one command; the next decision records the rest. */
   private static final int MAX_CHANGES = 100;
 
-  /** A node without an Engine is lost after this time, which covers an upgrade of Docker. */
-  private static final Duration ENGINE_WAIT = Duration.ofMinutes(2);
-
+  private final VolumeWriters cluster;
   private final ClusterState state;
   private final ServiceRecord service;
   private final Plan plan;
   private final boolean applies;
 
-  /** Made when the first slot without a home needs it. */
-  private @Nullable RemovedVolumes removed;
-
-  VolumeHomes(ClusterState state, ServiceRecord service, Plan plan) {
-    this.state = state;
+  VolumeHomes(VolumeWriters cluster, ServiceRecord service, Plan plan) {
+    this.cluster = cluster;
+    this.state = cluster.state();
     this.service = service;
     this.plan = plan;
     applies =
@@ -76,96 +66,95 @@ final class VolumeHomes {
   List<Slot> removalOrder(Collection<Slot> slots) {
     return slots.stream()
         .sorted(
-            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || required(slot) != null)
+            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || hasDataAsLastOne(slot))
                 .thenComparingLong(slot -> -slot.number))
         .toList();
   }
 
-  void record(Collection<Slot> slots) {
+  private boolean hasDataAsLastOne(Slot slot) {
+    return present(slot) != null && !of(slot).mayLeave();
+  }
+
+  SlotHold of(Slot slot) {
+    return of(slot, service);
+  }
+
+  /** {@code version}: the service with the spec that the slot's next task gets. */
+  SlotHold of(Slot slot, ServiceRecord version) {
+    if (!applies && !service.moves().containsKey(slot.number)) {
+      return SlotHold.NO_DATA;
+    }
+    SlotHold hold =
+        SlotHold.of(cluster, version, slot.number, present(slot), slot.tasks, plan.now());
+    if (hold.until() != null) {
+      plan.wakeAt(hold.until());
+    }
+    return hold;
+  }
+
+  /**
+   * Whether an update starts the slot's new task beside the old one. A held slot does that only if
+   * it has no other node anyway. A first task may have written before its report arrives.
+   */
+  boolean startsFirst(Slot slot) {
+    Services.UpdateConfig config = service.updateConfig();
+    if (config == null || !config.startsFirst() || !hold()) {
+      return config != null && config.startsFirst();
+    }
+    SlotHold hold = of(slot);
+    if (hold.held()) {
+      NodeRecord node = hold.requiredNode(state);
+      return node != null && !LocalVolumes.hasOtherNode(state, service, node.id());
+    }
+    return slot.running() || present(slot) != null;
+  }
+
+  /** Stores the homes that have changed, and removes the moves that have ended. */
+  void record(Map<Long, Slot> slots) {
     Map<Long, VolumeHome> changed = new TreeMap<>();
-    for (Slot slot : slots) {
+    for (Slot slot : slots.values()) {
       VolumeHome home = applies && changed.size() < MAX_CHANGES ? present(slot) : null;
-      if (home != null && !home.equals(service.homes().get(slot.number))) {
+      if (home != null && isWorthStoring(slot, home)) {
         changed.put(slot.number, home);
       }
     }
-    if (!changed.isEmpty()) {
-      plan.add(new Command.SetVolumeHomes(Times.format(plan.now()), service.id(), changed));
+    List<String> settled = new ArrayList<>();
+    new TreeMap<>(service.moves())
+        .forEach(
+            (number, move) -> {
+              Slot slot = slots.getOrDefault(number, new Slot(number, "", List.of()));
+              if (hasEnded(move, slot)) {
+                VolumeHome home =
+                    Objects.requireNonNullElse(present(slot), VolumeHome.on("", null));
+                changed.put(number, home.after(move, state.nodes()));
+                settled.add(move.id());
+              }
+            });
+    if (changed.isEmpty()) {
+      return;
     }
+    String at = Times.format(plan.now());
+    changed.forEach(
+        (number, home) -> Companions.follow(state, service, number, home, at).forEach(plan::add));
+    plan.add(
+        new Command.SetVolumeHomes(at, service.id(), changed, settled.isEmpty() ? null : settled));
   }
 
-  /**
-   * The node that the slot's next task must get; null if any will do. That is so if the node is
-   * lost, or a person has asked for a move: by a drain, a constraint or a rebalancing.
-   */
-  @Nullable NodeRecord required(Slot slot) {
-    VolumeHome home = applies ? present(slot) : null;
-    TaskRecord last = slot.lastPlaced();
-    if (home == null
-        || (last != null
-            && service.isUpToDate(last)
-            && !RestartTiming.endedByItself(last)
-            && last.id().equals(home.releasedTask()))) {
-      return null;
-    }
-    NodeRecord node = state.nodes().get(home.nodeId());
-    if (node == null
-        || node.drained()
-        || node.is(NodeCondition.LEFT)
-        || isExcluded(node, service.spec().taskTemplate())
-        || !LocalVolumes.hold(state, service, home)) {
-      return null;
-    }
-    Duration wait = waitFor(node, slot);
-    // Not by the clock for no wait at all: another leader's may have been ahead.
-    return wait != null && (wait.isZero() || plan.hasPassed(plan.time(node.updatedAt()).plus(wait)))
-        ? null
-        : node;
+  /** The home of a removed service stays unstored while it is in dispute. */
+  private boolean isWorthStoring(Slot slot, VolumeHome home) {
+    VolumeHome stored = service.homes().get(slot.number);
+    return stored == null
+        ? home.mounts() != null || of(slot).reason() != SlotHold.Reason.SEVERAL_HOMES
+        : !home.equals(stored);
   }
 
-  /** How long after its last change the slot gives up its node; null while that node works. */
-  @Nullable Duration waitFor(NodeRecord node, Slot slot) {
-    VolumeHome home = present(slot);
-    Duration lost =
-        home != null && LocalVolumes.areCertainAndOwn(service, home)
-            ? SwarmSettings.of(state).volumeWait()
-            : Duration.ZERO;
-    if (node.status() == NodeRecord.NodeState.DOWN) {
-      return lost;
-    }
-    return node.runsContainers() || !ServiceSpecs.container(service.spec())
-        ? null
-        : ENGINE_WAIT.plus(lost);
-  }
-
-  /**
-   * Whether errors of the mounts may move the slot: its storage may be shared, has worked as the
-   * spec names it now, and would not be a new, empty directory elsewhere.
-   */
-  boolean mayLeaveFailingMounts(Slot slot) {
-    VolumeHome home = present(slot);
-    Map<String, String> worked = home == null ? null : home.mounts();
-    return home != null
-        && worked != null
-        && !LocalVolumes.areCertain(service, home)
-        && LocalVolumes.on(service, home)
-            .allMatch(
-                mount ->
-                    worked.containsKey(String.valueOf(mount.source()))
-                        && (mount.bindOptions() == null
-                            || !Boolean.TRUE.equals(mount.bindOptions().createMountpoint())));
-  }
-
-  /** A node has no engine labels while its Engine restarts. */
-  private static boolean isExcluded(NodeRecord node, Services.TaskSpec task) {
-    return !Constraint.allMatch(
-        Constraint.of(task).stream()
-            .filter(
-                text ->
-                    node.runsContainers()
-                        || !text.strip().toLowerCase(Locale.ROOT).startsWith("engine."))
-            .toList(),
-        node);
+  /** A task that is still wanted on the old node would make that the home again. */
+  private static boolean hasEnded(SlotMove move, Slot slot) {
+    return switch (move.phase()) {
+      case COPYING -> false;
+      case CANCELLED -> true;
+      case DONE -> slot.tasks.stream().noneMatch(task -> task.wanted() && !task.nodeId().isEmpty());
+    };
   }
 
   /**
@@ -174,55 +163,51 @@ final class VolumeHomes {
    */
   private @Nullable VolumeHome present(Slot slot) {
     List<TaskRecord> writers = slot.tasks.stream().filter(VolumeHomes::mayHaveWritten).toList();
-    Optional<String> running =
-        writers.reversed().stream().filter(TaskRecord::wanted).map(TaskRecord::nodeId).findFirst();
-    VolumeHome stored = service.homes().get(slot.number);
-    if (stored == null) {
-      stored = ofRemovedService(slot);
-    }
-    if (stored == null) {
+    TaskRecord running =
+        writers.reversed().stream().filter(TaskRecord::wanted).findFirst().orElse(null);
+    VolumeHome home = cluster.recorded(service, slot.number);
+    if (home == null) {
       if (writers.isEmpty()) {
         return null;
       }
-      stored = VolumeHome.on(running.orElse(writers.getFirst().nodeId()), null);
+      home = VolumeHome.on(Objects.requireNonNullElse(running, writers.getFirst()).nodeId(), null);
     }
-    String nodeId = running.orElse(stored.nodeId());
-    VolumeHome home = nodeId.equals(stored.nodeId()) ? stored : stored.movedTo(nodeId, plan.now());
-    return writers.stream()
-        .filter(
-            task ->
-                task.nodeId().equals(nodeId)
-                    && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA)
-        .findFirst()
-        .map(task -> withMountsOf(home, task))
-        .orElse(home);
-  }
-
-  private static VolumeHome withMountsOf(VolumeHome home, TaskRecord task) {
-    List<Containers.Mount> all = ServiceSpecs.mounts(task.spec());
-    List<String> found = Objects.requireNonNullElse(task.status().mountData(), List.of());
-    Map<String, String> bySource = new TreeMap<>();
-    for (int i = 0; i < all.size(); i++) {
-      Containers.Mount mount = all.get(i);
-      if (SlotSource.isStorage(mount)) {
-        bySource.put(
-            String.valueOf(mount.source()),
-            i < found.size() ? found.get(i) : MountData.of(mount).word());
+    home = home.named(state);
+    if (running != null && !running.nodeId().equals(home.nodeId())) {
+      home = follow(slot, home, running);
+    }
+    int format = CommandFormat.agreed(state);
+    for (TaskRecord task : format >= CommandFormat.NODE_DATA ? writers : List.<TaskRecord>of()) {
+      if (task.nodeId().equals(home.nodeId())) {
+        home = home.withMounts(RecordedMounts.after(home.mounts(), task));
+        break;
       }
     }
-    return home.withMounts(bySource);
+    return format >= CommandFormat.HELD_SLOTS ? home : home.withoutNames();
   }
 
-  private @Nullable VolumeHome ofRemovedService(Slot slot) {
-    RemovedVolumes known = removed == null ? new RemovedVolumes(state) : removed;
-    removed = known;
-    return known.find(service, slot.number);
+  /** The home of a slot whose task runs on another node. */
+  private VolumeHome follow(Slot slot, VolumeHome home, TaskRecord running) {
+    Map<String, String> shared = RecordedMounts.shared(home.mounts());
+    if (!RecordedMounts.hasLocal(home.mounts())) {
+      return home.at(running.nodeId(), state).withMounts(shared);
+    }
+    Map<String, String> there = RecordedMounts.after(shared, running);
+    if (!RecordedMounts.hasLocal(there)) {
+      // The spec has dropped its local sources, and a rollback has to find them.
+      return home.withMounts(RecordedMounts.after(home.mounts(), running));
+    }
+    SlotHold before = SlotHold.of(cluster, service, slot.number, home, List.of(), plan.now());
+    VolumeHome moved =
+        before.reason() == SlotHold.Reason.EXCLUDED
+            ? home.movedTo(running.nodeId(), state.nodes())
+            : home.leftFor(running.nodeId(), state.nodes(), plan.now());
+    return moved.withMounts(there);
   }
 
   private static boolean mayHaveWritten(TaskRecord task) {
     TaskRecord.Status status = task.status();
     return (status.started() || status.pid() != null || status.exitCode() != null)
-        && !status.couldNotMount()
         && !ServiceSpecs.mounts(task.spec()).isEmpty();
   }
 

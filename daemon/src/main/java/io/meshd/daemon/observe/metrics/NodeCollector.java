@@ -12,6 +12,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.state.format.StateSize;
 import io.meshd.daemon.state.view.AddressUsage;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.LoopStatus;
@@ -28,6 +29,7 @@ import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -215,6 +217,23 @@ final class NodeCollector implements MultiCollector {
           services,
           labels,
           each -> each.blockedUpdate() == null ? 0 : 1);
+      List<Labels> waiting = new ArrayList<>();
+      for (ServiceCondition each : services) {
+        for (WaitingSlot slot : each.waiting()) {
+          waiting.add(
+              Labels.of(
+                  "service", each.service().name(),
+                  "slot", Long.toString(slot.slot()),
+                  "data_node", String.join(",", slot.nodes())));
+        }
+      }
+      gauges(
+          "meshd_cluster_slot_waiting_for_data",
+          "1 for each slot whose task waits for the node with its data, which data_node names."
+              + LEADER_ONLY,
+          waiting.stream().distinct().toList(),
+          Function.identity(),
+          _ -> 1);
     }
 
     private void networks(List<AddressUsage.Capacity> networks) {

@@ -15,6 +15,8 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.volume.VolumeWriters;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,7 +73,7 @@ final class Replicas {
         (update == null || update.completedAt() != null) && tasks.stream().allMatch(this::isFirst);
   }
 
-  ServiceCondition judge() {
+  ServiceCondition judge(VolumeWriters writers) {
     Collection<List<TaskRecord>> all =
         tasks.stream()
             .collect(
@@ -116,7 +118,8 @@ final class Replicas {
             .map(replica -> describe(replica.getFirst()))
             .findFirst()
             .orElse(null),
-        anyStops ? null : BlockedUpdate.of(service, tasks, now, this::describe));
+        anyStops ? null : BlockedUpdate.of(service, tasks, now, this::describe),
+        WaitingSlot.all(writers, service, tasks, now));
   }
 
   private boolean hasGivenUp(List<TaskRecord> replica) {

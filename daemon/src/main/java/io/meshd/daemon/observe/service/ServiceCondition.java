@@ -6,6 +6,8 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.volume.VolumeWriters;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastCrash the latest of those failures; null for none
  * @param restarts of a replica whose tasks keep ending, however long they run; null for none
  * @param jobFailure why a job has given up, or null
+ * @param waiting the slots that wait for their data; only managers know them
  */
 public record ServiceCondition(
     ServiceRecord service,
@@ -36,7 +39,8 @@ public record ServiceCondition(
     @Nullable String lastCrash,
     @Nullable Restarts restarts,
     @Nullable String jobFailure,
-    @Nullable BlockedUpdate blockedUpdate) {
+    @Nullable BlockedUpdate blockedUpdate,
+    List<WaitingSlot> waiting) {
 
   /** {@code faulty}: false for what may be periodic work, or daily reboots. */
   public record Restarts(Duration interval, boolean faulty, String last) {}
@@ -45,12 +49,13 @@ public record ServiceCondition(
   public static List<ServiceCondition> all(ClusterState state, Instant now) {
     Map<String, List<TaskRecord>> tasks =
         state.tasks().values().stream().collect(groupingBy(TaskRecord::serviceId));
+    VolumeWriters writers = new VolumeWriters(state);
     return state.services().values().stream()
         .sorted(Comparator.comparing(ServiceRecord::name))
         .map(
             service ->
                 new Replicas(state, service, tasks.getOrDefault(service.id(), List.of()), now)
-                    .judge())
+                    .judge(writers))
         .toList();
   }
 

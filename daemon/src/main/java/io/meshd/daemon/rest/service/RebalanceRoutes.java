@@ -34,7 +34,8 @@ record RebalanceRoutes(ClusterAccess cluster, Ids ids) {
   private synchronized Rebalance move(Proposer proposer, String name, Exchange exchange) {
     boolean dryRun = exchange.flag("dry-run");
     ClusterState state = proposer.state();
-    Rebalancing plan = new Rebalancing(state, Lookup.service(state, name));
+    Rebalancing plan =
+        new Rebalancing(state, Lookup.service(state, name), !exchange.flag("spread-only"));
     String obstacle = plan.obstacle(exchange.flag("force"));
     List<ServiceRecord> earlier =
         Stream.ofNullable(dryRun ? exchange.query("after") : null)

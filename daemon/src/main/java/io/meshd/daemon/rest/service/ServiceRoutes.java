@@ -272,6 +272,9 @@ final class ServiceRoutes {
     warnings.addAll(
         RequestFields.printable(
             StackedReplicas.warnings(service, proposer.state(), Instant.parse(cluster.now()))));
+    warnings.addAll(
+        RequestFields.printable(
+            StopFirstWarning.of(service, proposer.state(), Instant.parse(cluster.now()))));
     warnings.addAll(SocketLabelCheck.warnings(spec, service.spec()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }

@@ -23,7 +23,7 @@ final class StackedReplicas {
         || forceUpdate(service) <= forceUpdate(old)
         || !ServiceSpecs.mode(service.spec()).equals("replicated")
         || ServiceSpecs.replicas(service.spec()) < 2
-        || new Rebalancing(state, old).moves(now).isEmpty()) {
+        || new Rebalancing(state, old, false).moves(now).isEmpty()) {
       return List.of();
     }
     return List.of(

@@ -9,6 +9,7 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.format.Command;
@@ -40,15 +41,11 @@ final class NewSwarmSpec {
         request.spec() == null
             ? Json.MAPPER.createObjectNode()
             : Json.MAPPER.valueToTree(request.spec());
-    if (!Boolean.TRUE.equals(request.forceNewCluster())
-        && !requested.hasNonNull(Swarm.VOLUME_WAIT)) {
-      requested.put(Swarm.VOLUME_WAIT, Swarm.DEFAULT_VOLUME_WAIT.toNanos());
-    }
     if (!requested.at("/CAConfig/ExternalCAs").isEmpty()) {
       throw new ApiException(400, SwarmSpec.NO_EXTERNAL_CA);
     }
     check("", requested, DEFAULTS);
-    var _ = SwarmSpec.settings(SwarmSettings.NONE, requested);
+    var _ = SwarmSpec.settings(ClusterState.empty(), requested);
     var _ = SwarmSpec.historyLimit(0, requested);
     var _ = SwarmSpec.certExpiry(ClusterRecord.DEFAULT_CERT_EXPIRY, requested);
   }
@@ -104,7 +101,7 @@ final class NewSwarmSpec {
       ClusterRecord record = SwarmRoutes.record(proposer);
       int limit = SwarmSpec.historyLimit(record.taskHistoryLimit(), requested);
       long expiry = SwarmSpec.certExpiry(record.nodeCertExpiry(), requested);
-      SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
+      SwarmSettings settings = SwarmSpec.settings(proposer.state(), requested);
       boolean kept = !settings.equals(SwarmSpec.settings(record));
       if (limit == record.taskHistoryLimit() && expiry == record.nodeCertExpiry() && !kept) {
         return;

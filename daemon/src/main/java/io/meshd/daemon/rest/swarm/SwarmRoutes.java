@@ -53,7 +53,7 @@ public final class SwarmRoutes {
   }
 
   private void inspect(Exchange exchange, Proposer proposer) {
-    exchange.respond(200, SwarmSpec.inspected(record(proposer)));
+    exchange.respond(200, SwarmSpec.inspected(record(proposer), proposer.state()));
   }
 
   static ClusterRecord record(Proposer proposer) {
@@ -222,7 +222,7 @@ public final class SwarmRoutes {
     SwarmSpec.check(record, requested);
     int limit = SwarmSpec.historyLimit(record.taskHistoryLimit(), requested);
     long expiry = SwarmSpec.certExpiry(record.nodeCertExpiry(), requested);
-    SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
+    SwarmSettings settings = SwarmSpec.settings(proposer.state(), requested);
     Authority.Next next = nextAuthority(record, requested);
     if (worker) {
       rotate(proposer, NodeRole.WORKER, record.workerToken());

@@ -14,9 +14,12 @@ import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.RequestShapes;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -95,7 +98,7 @@ public final class SwarmSpec {
     return fields;
   }
 
-  static Map<String, Object> of(ClusterRecord record) {
+  private static Map<String, Object> of(ClusterRecord record, @Nullable Duration volumeWait) {
     SwarmSettings settings = settings(record);
     Map<String, Long> raft = new TreeMap<>(RAFT);
     raft.putAll(settings.raft());
@@ -115,8 +118,8 @@ public final class SwarmSpec {
     if (settings.flowCache() != null) {
       spec.put(FlowCacheSetting.FIELD, settings.flowCache());
     }
-    if (settings.volumeWaitNanos() != null) {
-      spec.put(Swarm.VOLUME_WAIT, settings.volumeWaitNanos());
+    if (volumeWait != null) {
+      spec.put(Swarm.VOLUME_WAIT, volumeWait.toNanos());
     }
     if (settings.stateLimit() != null) {
       spec.put(STATE_LIMIT, settings.stateLimit());
@@ -135,7 +138,8 @@ public final class SwarmSpec {
    *
    * @throws ApiException 400 for an invalid value
    */
-  static SwarmSettings settings(SwarmSettings now, JsonNode requested) {
+  static SwarmSettings settings(ClusterState state, JsonNode requested) {
+    SwarmSettings now = SwarmSettings.of(state);
     Map<String, Long> raft = new TreeMap<>(now.raft());
     if (requested.path("Raft").isObject()) {
       raft.remove(KEEP_SNAPSHOTS);
@@ -158,26 +162,38 @@ public final class SwarmSpec {
         .properties()
         .forEach(l -> labels.put(l.getKey(), l.getValue().asText("")));
     long rotation = requested.path("CAConfig").path("ForceRotate").asLong();
-    return new SwarmSettings(
-        raft,
-        labels.isEmpty() ? now.labels() : labels,
-        rotation == 0 ? now.forceRotate() : rotation,
-        heartbeat(now, requested.path("Dispatcher").path("HeartbeatPeriod")),
-        stateLimit(now, requested.path(STATE_LIMIT)),
-        flowCache(now, requested.path(FlowCacheSetting.FIELD)),
-        volumeWait(now, requested.path(Swarm.VOLUME_WAIT)));
+    SwarmSettings next =
+        new SwarmSettings(
+            raft,
+            labels.isEmpty() ? now.labels() : labels,
+            rotation == 0 ? now.forceRotate() : rotation,
+            heartbeat(now, requested.path("Dispatcher").path("HeartbeatPeriod")),
+            stateLimit(now, requested.path(STATE_LIMIT)),
+            flowCache(now, requested.path(FlowCacheSetting.FIELD)),
+            now.volumeWaitNanos(),
+            now.volumeWaitChosen());
+    return withVolumeWait(next, state, requested.path(Swarm.VOLUME_WAIT));
   }
 
   /** Docker's clients omit the field, so 0 can mean what it says. */
-  private static @Nullable Long volumeWait(SwarmSettings now, JsonNode value) {
+  private static SwarmSettings withVolumeWait(
+      SwarmSettings now, ClusterState state, JsonNode value) {
     if (value.isMissingNode() || value.isNull()) {
-      return now.volumeWaitNanos();
+      return now;
     }
     long nanos = wholeNumber("volume wait", value);
-    if (nanos < 0) {
-      throw new ApiException(400, "invalid volume wait: it must not be negative");
+    int format = CommandFormat.agreed(state);
+    if (nanos >= 0) {
+      return now.withVolumeWait(Duration.ofNanos(nanos), format);
     }
-    return nanos == 0 ? null : nanos;
+    if (nanos != Swarm.UNLIMITED_VOLUME_WAIT) {
+      throw new ApiException(
+          400, "invalid volume wait: it must not be negative, except -1 for no limit");
+    }
+    if (format < CommandFormat.HELD_SLOTS) {
+      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, format), true);
+    }
+    return now.withVolumeWait(null, format);
   }
 
   private static @Nullable String flowCache(SwarmSettings now, JsonNode value) {
@@ -226,14 +242,14 @@ public final class SwarmSpec {
   }
 
   /** The response of {@code GET /swarm}, join tokens included. */
-  public static Swarm.SwarmInspect inspected(ClusterRecord record) {
+  public static Swarm.SwarmInspect inspected(ClusterRecord record, ClusterState state) {
     Authority authority = record.authority();
     return new Swarm.SwarmInspect(
         record.id(),
         new Services.Version(record.version()),
         record.createdAt(),
         record.updatedAt(),
-        of(record),
+        of(record, SwarmSettings.volumeWait(state)),
         record.addressPools(),
         record.subnetSize(),
         record.dataPathPort(),
@@ -263,7 +279,7 @@ public final class SwarmSpec {
    * @throws ApiException 400 when it changes a fixed field
    */
   static void check(ClusterRecord record, JsonNode requested) {
-    JsonNode now = Json.MAPPER.valueToTree(of(record));
+    JsonNode now = Json.MAPPER.valueToTree(of(record, null));
     checkFixedFields("", requested, now);
   }
 

@@ -82,15 +82,16 @@ final class NodeInfo {
             manager
                 ? (int) state.nodes().values().stream().filter(NodeRecord::manager).count()
                 : null,
-            manager ? cluster(state.cluster()) : null));
+            manager ? cluster(state) : null));
   }
 
   /** The response of {@code GET /swarm} without its secrets. */
-  private static @Nullable Map<String, Object> cluster(@Nullable ClusterRecord record) {
+  private static @Nullable Map<String, Object> cluster(ClusterState state) {
+    ClusterRecord record = state.cluster();
     if (record == null) {
       return null;
     }
-    ObjectNode cluster = Json.MAPPER.valueToTree(SwarmSpec.inspected(record));
+    ObjectNode cluster = Json.MAPPER.valueToTree(SwarmSpec.inspected(record, state));
     cluster.remove("JoinTokens");
     return Json.MAPPER.convertValue(cluster, Json.OBJECT);
   }

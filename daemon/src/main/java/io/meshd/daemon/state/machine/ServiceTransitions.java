@@ -379,7 +379,9 @@ final class ServiceTransitions {
     draft.services = draft.services.minus(service.id());
     leaveAccessToTasks(draft, service);
     if (draft.means(CommandFormat.NODE_DATA)) {
-      for (NodeRecord node : RemovedVolumes.afterRemoval(service, draft.nodes.values())) {
+      for (NodeRecord node :
+          RemovedVolumes.afterRemoval(
+              service, draft.nodes, draft.means(CommandFormat.HELD_SLOTS))) {
         draft.nodes = draft.nodes.plus(node.id(), node);
       }
     }

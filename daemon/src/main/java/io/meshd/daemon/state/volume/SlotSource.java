@@ -25,12 +25,12 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
   /**
    * The local sources of a slot, the read-only ones too. Of sources that replicas share, only a
    * plain volume counts: replicas that share a directory usually have shared storage. A service
-   * with {@link DisposableData} and a global one have none.
+   * with {@link DisposableData} has none.
    *
    * @param home has what the slot's node has reported; without one the spec decides
    */
   public static List<SlotSource> of(ServiceRecord service, @Nullable VolumeHome home) {
-    if (DisposableData.isSet(service.spec().labels()) || ServiceSpecs.global(service.spec())) {
+    if (DisposableData.isSet(service.spec().labels())) {
       return List.of();
     }
     return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
@@ -81,6 +81,17 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
     return home == null || home.mounts() == null
         ? null
         : home.mounts().get(String.valueOf(mount.source()));
+  }
+
+  /** Whether the slot has had this source at that home, as far as the record can tell. */
+  boolean wasMounted(VolumeHome home) {
+    return home.mounts() == null || recorded(mount, home) != null;
+  }
+
+  /** False if only a node that cannot recognize shared storage has reported this source. */
+  boolean isKnownToBeLocal(VolumeHome home) {
+    return kind == SourceKind.VOLUME
+        || ApiEnum.find(MountData.values(), recorded(mount, home)) == null;
   }
 
   public boolean writable() {

@@ -100,7 +100,7 @@ final class LivenessRuleTest {
             requireNonNull(cluster.state().cluster()).version(),
             5,
             null,
-            new SwarmSettings(Map.of(), Map.of(), 0, nanos, null, null, null)));
+            new SwarmSettings(Map.of(), Map.of(), 0, nanos, null, null, null, null)));
   }
 
   private void promoteN2() {

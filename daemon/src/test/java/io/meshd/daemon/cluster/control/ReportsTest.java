@@ -264,7 +264,7 @@ final class ReportsTest {
             version,
             5,
             null,
-            new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null, null)));
+            new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20, null, null, null)));
     String text = "x".repeat(5000);
 
     remote.send(

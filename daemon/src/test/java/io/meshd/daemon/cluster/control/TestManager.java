@@ -94,7 +94,7 @@ public final class TestManager implements AutoCloseable {
             Objects.requireNonNull(manager.state().cluster()).version(),
             5,
             null,
-            new SwarmSettings(Map.of(), Map.of(), 0, 1L, null, null, null)));
+            new SwarmSettings(Map.of(), Map.of(), 0, 1L, null, null, null, null)));
     return manager;
   }
 

@@ -71,7 +71,7 @@ class MovesTest {
   }
 
   private Rebalancing plan() {
-    return new Rebalancing(cluster.state(), cluster.service("web"));
+    return new Rebalancing(cluster.state(), cluster.service("web"), true);
   }
 
   private void moveOne() {

@@ -101,7 +101,7 @@ class RestartPolicyTest {
     sim.run(Duration.ofSeconds(9));
     assertEquals(10, cluster.state().tasks().size());
     version = Objects.requireNonNull(cluster.state().cluster()).version();
-    SwarmSettings tiny = new SwarmSettings(Map.of(), Map.of(), 0, null, 1L, null, null);
+    SwarmSettings tiny = new SwarmSettings(Map.of(), Map.of(), 0, null, 1L, null, null, null);
     cluster.done(new Command.UpdateCluster(AT, version, -1, null, tiny));
     sim.run(Duration.ofSeconds(20));
     assertEquals(30, made());

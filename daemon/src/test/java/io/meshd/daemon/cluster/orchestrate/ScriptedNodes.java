@@ -1,10 +1,13 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Comparators;
+import io.meshd.api.Containers;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -56,7 +59,9 @@ final class ScriptedNodes {
             .plus(next.delay());
     if (!due.isAfter(now)) {
       String at = Times.format(now);
-      Command.Report report = new Command.Report(task.id(), status(task, next, script, at));
+      Command.Report report =
+          new Command.Report(
+              task.id(), status(task, next, script, at).withMountData(mountData(task, script)));
       cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
     }
     return due;
@@ -148,20 +153,11 @@ final class ScriptedNodes {
               null,
               0,
               next.health() == null ? null : next.health().word(),
-              script.mountData());
+              null);
       case FAILED ->
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
-      case REJECTED ->
-          new TaskRecord.Status(
-              state,
-              at,
-              message,
-              script.unmountable()
-                  ? "invalid mount config: bind source path does not exist"
-                  : "No such image",
-              null,
-              null);
+      case REJECTED -> new TaskRecord.Status(state, at, message, "No such image", null, null);
       default ->
           new TaskRecord.Status(
               state,
@@ -171,6 +167,15 @@ final class ScriptedNodes {
               null,
               null);
     };
+  }
+
+  /** A node of 0.8 reports only what differs from the spec. */
+  private @Nullable List<String> mountData(TaskRecord task, TaskScript script) {
+    List<Containers.Mount> mounts = ServiceSpecs.mounts(task.spec());
+    NodeRecord node = Objects.requireNonNull(cluster.state().nodes().get(task.nodeId()));
+    return script.mountData() != null || mounts.isEmpty() || !node.knows(CommandFormat.HELD_SLOTS)
+        ? script.mountData()
+        : mounts.stream().map(mount -> SourceKind.of(mount).word()).toList();
   }
 
   /** A task on the host's network reports no ports. */

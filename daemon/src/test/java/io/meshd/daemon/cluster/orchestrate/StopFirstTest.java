@@ -8,12 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Updates of a task with a mount whose node does not stop it, in virtual time. */
@@ -74,6 +77,9 @@ class StopFirstTest {
     assertEquals(1, cluster.state().tasks().size());
     assertEquals(WAITING, cluster.task(old).status().err());
 
+    long version = Objects.requireNonNull(cluster.state().cluster()).version();
+    SwarmSettings noWait = SwarmSettings.NONE.withVolumeWait(Duration.ZERO, CommandFormat.CURRENT);
+    cluster.done(new Command.UpdateCluster(sim.at(), version, 5, null, noWait));
     cluster.status(1, NodeState.DOWN);
     sim.settle();
     assertEquals(1, sim.running().size());

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param run how long it then runs before it exits by itself
  * @param stop how long it takes to stop when it is told to
  * @param unhealthy after how long a plain Compose task that is still starting counts as unhealthy
- * @param unmountable whether the reason of its rejection is a mount
- * @param mountData what its node reports of its mounts
+ * @param mountData what its node reports of its mounts; null for what the spec suggests
  */
 public record TaskScript(
     boolean rejected,
@@ -27,7 +26,6 @@ public record TaskScript(
     int exitCode,
     Duration stop,
     Duration unhealthy,
-    boolean unmountable,
     @Nullable List<String> mountData) {
   private static final Duration NEVER = Duration.ofDays(100_000);
   private static final TaskScript DEFAULT = parse("");
@@ -46,8 +44,8 @@ public record TaskScript(
    *   <li>{@code start=}, {@code run=}, {@code stop=}, {@code unhealthy=}: a duration, or {@code
    *       never} for a step that never finishes
    *   <li>{@code exit=}: the exit code; without {@code run=}, the task exits as soon as it runs
-   *   <li>{@code rejected}, or {@code unmountable} for that reason
-   *   <li>{@code data=}: the {@link io.meshd.api.MountData} of its only mount
+   *   <li>{@code rejected}
+   *   <li>{@code data=}: the {@link io.meshd.api.SourceKind} of its only mount
    *   <li>{@code v1}, {@code v2} and so on only make specs differ
    * </ul>
    */
@@ -55,19 +53,18 @@ public record TaskScript(
     Map<String, String> words = new HashMap<>();
     for (String word : text.split(" ", -1)) {
       assertTrue(
-          word.matches("(start|run|stop|exit|unhealthy|data)=.+|rejected|unmountable|v\\d+|"),
+          word.matches("(start|run|stop|exit|unhealthy|data)=.+|rejected|v\\d+|"),
           "unknown word " + word);
       String[] parts = word.split("=", 2);
       words.put(parts[0], parts[parts.length - 1]);
     }
     return new TaskScript(
-        words.containsKey("rejected") || words.containsKey("unmountable"),
+        words.containsKey("rejected"),
         duration(words.getOrDefault("start", "0s")),
         duration(words.getOrDefault("run", words.containsKey("exit") ? "0s" : "never")),
         Integer.parseInt(words.getOrDefault("exit", "0")),
         duration(words.getOrDefault("stop", "0s")),
         duration(words.getOrDefault("unhealthy", "never")),
-        words.containsKey("unmountable"),
         words.containsKey("data") ? List.of(words.get("data")) : null);
   }
 

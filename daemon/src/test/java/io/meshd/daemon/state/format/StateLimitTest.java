@@ -39,7 +39,8 @@ final class StateLimitTest {
 
   private void setLimit(long bytes) {
     long version = Objects.requireNonNull(cluster.state().cluster()).version();
-    SwarmSettings settings = new SwarmSettings(Map.of(), Map.of(), 0, null, bytes, null, null);
+    SwarmSettings settings =
+        new SwarmSettings(Map.of(), Map.of(), 0, null, bytes, null, null, null);
     passes(new Command.UpdateCluster(AT, version, 5, null, settings));
   }
 

@@ -135,7 +135,7 @@ final class StoredStatesTest {
     assertEquals(rollback, service.rollbackSpec() == null);
     assertEquals(
         Objects.requireNonNullElse(obstacle, "some of its tasks are waiting, starting or stopping"),
-        new Rebalancing(cluster.state(), service).obstacle(false));
+        new Rebalancing(cluster.state(), service, true).obstacle(false));
   }
 
   @Test

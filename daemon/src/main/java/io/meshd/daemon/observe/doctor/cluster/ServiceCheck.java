@@ -14,9 +14,12 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the {@link ServiceCondition}s. The leader does that once for the cluster, and any node
@@ -24,6 +27,10 @@ import java.util.function.Predicate;
  */
 public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quorum)
     implements Check {
+
+  /** Of one service, that wait for their data. */
+  private static final int NAMED_SLOTS = 5;
+
   @Override
   public void run(Notes notes) throws InterruptedException {
     if (!here.alone()) {
@@ -74,10 +81,24 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     String name = condition.service().name();
     String tasks = "`meshctl service ps --no-trunc %s`".formatted(name);
     String fix = remedy(condition, state) + "; on a manager, " + tasks + " shows each task's error";
-    if (condition.down()) {
-      notes.error(FindingCode.SERVICE_DOWN, shortage(condition), fix);
-    } else if (condition.missing() > 0) {
-      notes.warning(FindingCode.REPLICAS_MISSING, shortage(condition), fix);
+    // For a node that merely lacks capacity, only the task's error has the cause.
+    List<WaitingSlot> waiting =
+        condition.waiting().stream()
+            .filter(slot -> slot.reason() != SlotHold.Reason.AT_HOME && !slot.fix().isEmpty())
+            .toList();
+    if (condition.missing() > 0) {
+      Result result = condition.down() ? Result.ERROR : Result.WARNING;
+      FindingCode code = condition.down() ? FindingCode.SERVICE_DOWN : FindingCode.REPLICAS_MISSING;
+      if (waiting.size() < condition.missing()) {
+        notes.add(result, code, shortage(condition), fix);
+      }
+      for (WaitingSlot slot : waiting.stream().limit(NAMED_SLOTS).toList()) {
+        notes.add(
+            result,
+            code,
+            shortage(condition, slot.name() + " is " + slot.text()),
+            slot.fix() + "; " + tasks + " shows each task's error");
+      }
     } else if (lacksAllTasks(condition)) {
       notes.note(FindingCode.SERVICE_STARTING, shortage(condition), null);
     }
@@ -172,8 +193,11 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
   }
 
   private static String shortage(ServiceCondition condition) {
+    return shortage(condition, condition.reason());
+  }
+
+  private static String shortage(ServiceCondition condition, @Nullable String reason) {
     return "service %s has %d of %d tasks ready: %s"
-        .formatted(
-            condition.service().name(), condition.ready(), condition.desired(), condition.reason());
+        .formatted(condition.service().name(), condition.ready(), condition.desired(), reason);
   }
 }

@@ -11,12 +11,13 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.volume.LocalVolumes;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
 /**
- * Notes the services that can leave {@link LocalVolumes} behind or corrupt them, and those that
- * have left one.
+ * Notes the services that are held by their {@link LocalVolumes}, those that can leave them behind
+ * or corrupt them, and those that have left one. {@link ServiceCheck} reports the waiting slots.
  */
 public final class VolumeFindings {
   private VolumeFindings() {}
@@ -26,66 +27,71 @@ public final class VolumeFindings {
     Notes all = new Notes(leader, "services");
     for (ServiceRecord service : state.services().values()) {
       ServiceVolumes volumes = LocalVolumes.describe(state, service, now);
-      if (volumes == null || !volumes.movable()) { // otherwise noteRisk recommends stop-first
-        noteTwoWriters(service, all.about(service));
+      Notes notes = all.about(service);
+      if (volumes == null || overlaps(state, service, volumes)) {
+        noteTwoWriters(service, notes);
       }
       if (volumes == null) {
         continue;
       }
-      if (volumes.movable()) {
-        noteRisk(state, service, volumes, all.about(service));
+      if (!volumes.heldSlots().isEmpty()) {
+        noteHold(state, service, volumes, notes);
+      } else if (volumes.movable() && !service.homes().isEmpty()) {
+        noteRisk(service, volumes, notes);
       }
       for (ServiceVolumes.Move move : volumes.moves()) {
-        all.about(service)
-            .note(
-                FindingCode.VOLUME_LEFT_BEHIND,
-                "task " + volumes.text(service.name(), move),
-                "if you need that data, copy it while the service is scaled to 0"
-                    + (isSingle(service)
-                        ? ", or go back to it with the constraint `node.hostname=="
-                            + move.from()
-                            + "`"
-                        : ""));
+        notes.note(
+            FindingCode.VOLUME_LEFT_BEHIND,
+            "task " + volumes.text(service.name(), move),
+            "to go back to that data, and leave what it has written since, run `meshctl service move --no-copy %s.%d %s`"
+                .formatted(service.name(), move.slot(), move.from()));
       }
     }
     return all.findings();
   }
 
-  private static void noteRisk(
+  /** Whether start-first has no choice but to put the new task beside the old one. */
+  private static boolean overlaps(
+      ClusterState state, ServiceRecord service, ServiceVolumes volumes) {
+    return volumes.heldSlots().isEmpty()
+        ? !volumes.movable()
+        : volumes.heldSlots().stream()
+            .anyMatch(held -> !LocalVolumes.hasOtherNode(state, service, held.nodeId()));
+  }
+
+  private static void noteHold(
       ClusterState state, ServiceRecord service, ServiceVolumes volumes, Notes notes) {
-    boolean couldWait =
-        SwarmSettings.of(state).volumeWait().isZero()
-            && service.homes().values().stream()
-                .anyMatch(home -> LocalVolumes.areCertainAndOwn(service, home));
-    boolean startsFirst = startsFirst(service);
-    List<String> nodes = volumes.nodes();
-    // After a move, only the operator knows which data counts.
-    boolean known = nodes.size() == 1 && volumes.moves().isEmpty();
-    String constraint =
-        isSingle(service) || nodes.size() == 1
-            ? "add the constraint `node.hostname=="
-                + (known
-                    ? nodes.getFirst() + "`"
-                    : "NODE`, for the node with the data that you want")
-            : "constrain it to as many nodes as it has replicas, with `max_replicas_per_node: 1`";
+    Duration wait = SwarmSettings.volumeWait(state);
+    String held =
+        "service %s is held on %s by its %s"
+            .formatted(service.name(), volumes.holders(), volumes.text());
+    if (wait == null || !volumes.movable()) {
+      notes.ok(held);
+    } else {
+      notes.note(
+          FindingCode.VOLUME_UNPINNED,
+          "%s, but starts without that data once its node has been lost for %d s"
+              .formatted(held, wait.toSeconds()),
+          "unless that is intended, run `meshctl swarm update --volume-wait unlimited`");
+    }
+  }
+
+  private static void noteRisk(ServiceRecord service, ServiceVolumes volumes, Notes notes) {
     notes.note(
         FindingCode.VOLUME_UNPINNED,
         "service %s can move to another node without the data in its %s, %s"
             .formatted(
                 service.name(),
                 volumes.text(),
-                startsFirst
+                startsFirst(service)
                     ? "even while its node is healthy, because of start-first"
                     : "if its node fails or is drained"),
-        "if that data matters, "
-            + (startsFirst ? "use the order stop-first, and " : "")
-            + constraint
-            + (couldWait
-                ? ", or let it outlast a reboot with `meshctl swarm update --volume-wait 5m`"
-                : "")
-            + "; otherwise add the label "
-            + DisposableData.KEY
-            + "=true");
+        "if that data matters, %s; otherwise add the label %s=true"
+            .formatted(
+                ServiceSpecs.replicas(service.spec()) > 1
+                    ? "give each replica a source of its own, with {{.Task.Slot}} in its name"
+                    : "upgrade meshd on the managers and on " + String.join(", ", volumes.nodes()),
+                DisposableData.KEY));
   }
 
   private static void noteTwoWriters(ServiceRecord service, Notes notes) {
@@ -102,9 +108,5 @@ public final class VolumeFindings {
   private static boolean startsFirst(ServiceRecord service) {
     Services.UpdateConfig rollback = service.spec().rollbackConfig();
     return ServiceSpecs.startsFirst(service.spec()) || (rollback != null && rollback.startsFirst());
-  }
-
-  private static boolean isSingle(ServiceRecord service) {
-    return ServiceSpecs.replicas(service.spec()) <= 1;
   }
 }

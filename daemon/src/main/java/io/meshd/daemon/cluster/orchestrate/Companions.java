@@ -1,0 +1,74 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.SlotSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Takes the idle slots of other services along when a held slot changes its node, if they use
+ * nothing there but its volumes. A backup job would otherwise go on reading the old copy.
+ */
+final class Companions {
+  private Companions() {}
+
+  /** The commands for the companions of a slot whose home becomes {@code next}. */
+  static List<Command> follow(
+      ClusterState state, ServiceRecord service, long slot, VolumeHome next, String at) {
+    VolumeHome old = service.homes().get(slot);
+    if (old == null || old.nodeId().equals(next.nodeId()) || old.nodeId().isEmpty()) {
+      return List.of();
+    }
+    NodeRecord from = old.node(state);
+    Set<String> volumes =
+        SlotHold.ownSources(state, service, old).stream()
+            .filter(source -> source.kind().isNamedVolume())
+            .map(source -> source.nameOn(service, slot, from))
+            .collect(Collectors.toSet());
+    NodeRecord to = next.node(state);
+    if (volumes.isEmpty() || to == null) {
+      return List.of();
+    }
+    List<Command> commands = new ArrayList<>();
+    for (ServiceRecord other : new TreeMap<>(state.services()).values()) {
+      Map<Long, VolumeHome> homes = new TreeMap<>();
+      other
+          .homes()
+          .forEach(
+              (number, home) -> {
+                List<SlotSource> sources = SlotSource.of(other, home);
+                if (!other.id().equals(service.id())
+                    && home.nodeId().equals(old.nodeId())
+                    && !sources.isEmpty()
+                    && sources.stream()
+                        .allMatch(source -> volumes.contains(source.nameOn(other, number, from)))
+                    && isIdle(state, other, number)) {
+                  homes.put(number, home.movedTo(to.id(), state.nodes()));
+                }
+              });
+      if (!homes.isEmpty()) {
+        commands.add(new Command.SetVolumeHomes(at, other.id(), homes));
+      }
+    }
+    return commands;
+  }
+
+  private static boolean isIdle(ClusterState state, ServiceRecord service, long slot) {
+    return !service.moves().containsKey(slot)
+        && state.tasks().values().stream()
+            .noneMatch(
+                task ->
+                    task.serviceId().equals(service.id())
+                        && task.slot() == slot
+                        && task.reachable());
+  }
+}

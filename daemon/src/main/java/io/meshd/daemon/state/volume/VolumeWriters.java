@@ -1,0 +1,232 @@
+package io.meshd.daemon.state.volume;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.meshd.api.settings.DisposableData;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.view.StartOrder;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds where the services of one state write to named volumes, so that other slots can follow
+ * them. It reads all services when it is first asked, so make one for each state. Not thread-safe.
+ */
+public final class VolumeWriters {
+  private final ClusterState state;
+
+  // Made on first use: most decisions place no task with a volume.
+  private @Nullable ListMultimap<String, Writer> byVolume;
+  private @Nullable RemovedVolumes removed;
+  private @Nullable List<Move> moves;
+
+  /** {@code home}: null until the service's first task has a node. */
+  private record Writer(ServiceRecord service, @Nullable VolumeHome home) {}
+
+  /** The move of a slot. */
+  public record Move(ServiceRecord service, long slot, SlotMove move) {}
+
+  public VolumeWriters(ClusterState state) {
+    this.state = state;
+  }
+
+  public ClusterState state() {
+    return state;
+  }
+
+  /** The slot's stored home, or else the one that a removed service of its name had; or null. */
+  public @Nullable VolumeHome recorded(ServiceRecord service, long slot) {
+    VolumeHome stored = service.homes().get(slot);
+    return stored != null ? stored : removed().find(service, slot);
+  }
+
+  /** Notes a task that has got a node since this state. */
+  public void place(ServiceRecord service, long slot, NodeRecord node) {
+    if (!service.homes().containsKey(slot)) {
+      add(byVolume(), service, slot, VolumeHome.on(node.id(), node.hostname()));
+    }
+  }
+
+  /** The unfinished move of the slot, or of one of these sources; or null. */
+  public @Nullable Move moveOf(ServiceRecord service, long slot, List<SlotSource> sources) {
+    SlotMove own = service.moves().get(slot);
+    if (own != null) {
+      return new Move(service, slot, own);
+    }
+    for (Move other : sources.isEmpty() ? List.<Move>of() : moves()) {
+      NodeRecord from = state.nodes().get(other.move.from());
+      VolumeHome home = service.homes().get(slot);
+      boolean elsewhere =
+          home != null
+              && !home.nodeId().equals(other.move.from())
+              && !home.nodeId().equals(other.move.to());
+      if (!elsewhere
+          && sources.stream()
+              .anyMatch(one -> other.move.volumes().contains(one.nameOn(service, slot, from)))) {
+        return other;
+      }
+    }
+    return null;
+  }
+
+  /** Whether some service mounts that source for writing. */
+  boolean isWritten(SlotSource read) {
+    return state.services().values().stream()
+        .filter(other -> !DisposableData.isSet(other.spec().labels()))
+        .flatMap(other -> ServiceSpecs.mounts(other.spec().taskTemplate()).stream())
+        .anyMatch(
+            mount ->
+                !Boolean.TRUE.equals(mount.readOnly())
+                    && Objects.equals(mount.source(), read.mount().source()));
+  }
+
+  /**
+   * The nodes on which other services, also removed ones, have last written to these volumes. A job
+   * counts only if no other kind of service writes there, because it may have run on any node.
+   */
+  List<VolumeHome> homesOf(ServiceRecord service, long slot, List<SlotSource> volumes) {
+    Map<String, VolumeHome> found = new TreeMap<>();
+    for (SlotSource volume : volumes) {
+      String name = volume.nameOn(service, slot, null);
+      List<Writer> placed = others(service, name).filter(one -> one.home != null).toList();
+      List<Writer> lasting =
+          placed.stream().filter(one -> !ServiceSpecs.job(one.service.spec())).toList();
+      List<VolumeHome> homes = homes(lasting.isEmpty() ? placed : lasting);
+      for (NodeRecord node : removed().nodesWith(name)) {
+        if (homes.stream().noneMatch(home -> home.hasOldCopyOn(node))) {
+          found.put(node.id(), VolumeHome.on(node.id(), node.hostname()));
+        }
+      }
+      homes.forEach(home -> found.put(home.key(state), home));
+    }
+    return List.copyOf(found.values());
+  }
+
+  /**
+   * Checks a home that comes from a removed service of the same name. If another service has since
+   * taken one of its volumes elsewhere, only a person knows which copy counts.
+   *
+   * @return the homes to choose from; empty if the recorded one stands
+   */
+  List<VolumeHome> successors(
+      ServiceRecord service, long slot, VolumeHome recorded, List<SlotSource> sources) {
+    NodeRecord node = recorded.node(state);
+    if (node == null || service.homes().containsKey(slot)) {
+      return List.of();
+    }
+    List<SlotSource> superseded =
+        sources.stream()
+            .filter(source -> source.kind().isNamedVolume())
+            .filter(source -> hasOldCopy(service, source.nameOn(service, slot, null), node))
+            .toList();
+    List<VolumeHome> others =
+        homesOf(service, slot, superseded).stream()
+            .filter(home -> !home.nodeId().equals(node.id()))
+            .toList();
+    return others.isEmpty() ? others : Stream.concat(Stream.of(recorded), others.stream()).toList();
+  }
+
+  private boolean hasOldCopy(ServiceRecord service, String volume, NodeRecord node) {
+    return removed().hasOldCopy(volume, node)
+        || homes(others(service, volume).toList()).stream().anyMatch(one -> one.hasOldCopyOn(node));
+  }
+
+  /** Whether a service whose first task has no node yet writes to one of these volumes. */
+  boolean hasUnplacedWriter(ServiceRecord service, long slot, List<SlotSource> volumes) {
+    return volumes.stream()
+        .flatMap(volume -> others(service, volume.nameOn(service, slot, null)))
+        .anyMatch(writer -> writer.home == null);
+  }
+
+  private Stream<Writer> others(ServiceRecord service, String volume) {
+    return byVolume().get(volume).stream().filter(one -> !one.service.id().equals(service.id()));
+  }
+
+  private static List<VolumeHome> homes(List<Writer> writers) {
+    return writers.stream().flatMap(writer -> Stream.ofNullable(writer.home)).toList();
+  }
+
+  private ListMultimap<String, Writer> byVolume() {
+    ListMultimap<String, Writer> all = byVolume;
+    if (all != null) {
+      return all;
+    }
+    all = ArrayListMultimap.create();
+    Set<String> begun = new HashSet<>();
+    for (TaskRecord task : state.tasks().values()) {
+      ServiceRecord service = state.services().get(task.serviceId());
+      // A writer that waits for another service may be waiting for its own follower.
+      if (!task.nodeId().isEmpty() || StartOrder.waits(task)) {
+        begun.add(task.serviceId());
+      }
+      // A first task has no home until it has started.
+      if (service != null && task.reachable() && !service.homes().containsKey(task.slot())) {
+        add(all, service, task.slot(), VolumeHome.on(task.nodeId(), null));
+      }
+    }
+    for (ServiceRecord service : state.services().values()) {
+      for (Map.Entry<Long, VolumeHome> home : service.homes().entrySet()) {
+        add(all, service, home.getKey(), home.getValue());
+      }
+      if (service.homes().isEmpty()
+          && !begun.contains(service.id())
+          && !ServiceSpecs.job(service.spec())
+          && ServiceSpecs.replicas(service.spec()) > 0) {
+        add(all, service, 1, null);
+      }
+    }
+    byVolume = all;
+    return all;
+  }
+
+  private void add(
+      ListMultimap<String, Writer> all,
+      ServiceRecord service,
+      long slot,
+      @Nullable VolumeHome home) {
+    NodeRecord node = home == null ? null : home.node(state);
+    for (SlotSource source :
+        LocalVolumes.areTracked(service) ? SlotSource.of(service, home) : List.<SlotSource>of()) {
+      if (source.writable()
+          && source.kind().isNamedVolume()
+          && (home == null || source.wasMounted(home))) {
+        all.put(source.nameOn(service, slot, node), new Writer(service, home));
+      }
+    }
+  }
+
+  private RemovedVolumes removed() {
+    RemovedVolumes known = removed == null ? new RemovedVolumes(state) : removed;
+    removed = known;
+    return known;
+  }
+
+  private List<Move> moves() {
+    List<Move> all = moves;
+    if (all == null) {
+      all =
+          state.services().values().stream()
+              .flatMap(
+                  service ->
+                      service.moves().entrySet().stream()
+                          .map(one -> new Move(service, one.getKey(), one.getValue())))
+              .sorted(Comparator.comparing(one -> one.move.id()))
+              .toList();
+      moves = all;
+    }
+    return all;
+  }
+}

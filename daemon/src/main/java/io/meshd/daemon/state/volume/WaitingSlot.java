@@ -1,0 +1,176 @@
+package io.meshd.daemon.state.volume;
+
+import io.meshd.api.ServiceVolumes;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.view.StartOrder;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells users why a slot waits for its data, and how to end the wait.
+ *
+ * @param name such as db.1
+ * @param nodes the hostnames of the nodes with the data
+ * @param fix the commands that end the wait; empty if it ends by itself
+ */
+public record WaitingSlot(
+    String name, long slot, SlotHold.Reason reason, List<String> nodes, String text, String fix) {
+
+  /** The slots of a service whose task has no node because of their data, the lowest first. */
+  public static List<WaitingSlot> all(
+      VolumeWriters cluster, ServiceRecord service, List<TaskRecord> tasks, Instant now) {
+    List<WaitingSlot> all = new ArrayList<>();
+    for (TaskRecord task : tasks) {
+      if (task.nodeId().isEmpty()
+          && task.wanted()
+          && !StartOrder.waits(task)
+          && LocalVolumes.areTracked(service)) {
+        long slot = task.slot();
+        SlotHold hold =
+            SlotHold.of(
+                cluster, service, slot, cluster.recorded(service, slot), List.of(task), now);
+        if (!hold.mayLeave()) {
+          all.add(of(cluster, service, slot, hold, null));
+        }
+      }
+    }
+    all.sort(Comparator.comparingLong(WaitingSlot::slot));
+    return all;
+  }
+
+  /**
+   * @param hold one that does not let the slot leave
+   * @param detail what only the scheduler knows: why the node, or the others, cannot take the task
+   */
+  public static WaitingSlot of(
+      VolumeWriters cluster,
+      ServiceRecord service,
+      long slot,
+      SlotHold hold,
+      @Nullable String detail) {
+    ClusterState state = cluster.state();
+    String name = service.name() + "." + slot;
+    List<String> nodes = hold.homes().stream().map(home -> home.hostname(state)).sorted().toList();
+    String data =
+        ServiceVolumes.text(
+            hold.sources().stream()
+                .map(source -> source.nameOn(service, slot, homeNode(state, hold)))
+                .distinct()
+                .toList());
+    VolumeWriters.Move move = cluster.moveOf(service, slot, hold.sources());
+    if (move != null) {
+      String moved = move.service().name() + "." + move.slot();
+      String to = state.hostname(move.move().to());
+      return new WaitingSlot(
+          name,
+          slot,
+          hold.reason(),
+          nodes,
+          "waiting for the move of %s%s to %s"
+              .formatted(
+                  moved,
+                  move.move().from().isEmpty() ? "" : " from " + state.hostname(move.move().from()),
+                  to),
+          move.move().phase() != SlotMove.Phase.COPYING
+              ? ""
+              : "if it was interrupted, run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`"
+                  .formatted(moved, to));
+    }
+    String text =
+        switch (hold.reason()) {
+          case SEVERAL_HOMES ->
+              "waiting for a choice between the nodes %s, which each have its %s"
+                  .formatted(String.join(", ", nodes), data);
+          case WRITER_FIRST -> "waiting for the service that writes to its " + data;
+          default ->
+              "waiting for node %s, which has its %s: %s"
+                  .formatted(nodes.getFirst(), data, condition(hold.reason(), detail));
+        };
+    String fix = fix(state, service, slot, hold, nodes.isEmpty() ? "" : nodes.getFirst());
+    if (hold.until() != null) {
+      fix += "; it starts without its data at " + hold.until().truncatedTo(ChronoUnit.SECONDS);
+    }
+    return new WaitingSlot(name, slot, hold.reason(), nodes, text, fix);
+  }
+
+  /** How a slot gets to another node with its data. */
+  public static String howToMove(ServiceRecord service, long slot, SlotHold hold) {
+    String name = service.name() + "." + slot;
+    Map<String, String> labels = service.spec().labels();
+    boolean ofProject = labels != null && labels.containsKey(ComposeLabels.NODE);
+    return !ofProject && hold.sources().stream().allMatch(source -> source.kind().isNamedVolume())
+        ? "move it with its data by `meshctl service move %s NODE`".formatted(name)
+        : "copy its data while it is stopped, and run `meshctl service move --no-copy %s NODE`"
+            .formatted(name);
+  }
+
+  private static @Nullable NodeRecord homeNode(ClusterState state, SlotHold hold) {
+    return hold.homes().isEmpty() ? null : hold.homes().getFirst().node(state);
+  }
+
+  private static String condition(SlotHold.Reason reason, @Nullable String detail) {
+    return switch (reason) {
+      case PAUSED -> "it is paused";
+      case DRAINED -> "it is drained";
+      case DOWN -> "it is down";
+      case NO_ENGINE -> "it has no Docker Engine";
+      case NOT_IN_CLUSTER -> "it is not in the cluster";
+      case EXCLUDED -> "the constraints exclude it" + (detail == null ? "" : ", and " + detail);
+      default -> Objects.requireNonNullElse(detail, "it cannot take the task");
+    };
+  }
+
+  private static String fix(
+      ClusterState state, ServiceRecord service, long slot, SlotHold hold, String node) {
+    String name = service.name() + "." + slot;
+    String noCopy = "`meshctl service move --no-copy " + name + " %s`";
+    String without = "to start it with whatever another node has, run " + noCopy.formatted("NODE");
+    String with = howToMove(service, slot, hold);
+    NodeRecord home = homeNode(state, hold);
+    boolean canMove =
+        CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
+            && LocalVolumes.hasOtherNode(state, service, home == null ? "" : home.id());
+    // A slot that only follows another service's volume has nothing to take along.
+    String orWith = canMove && service.homes().containsKey(slot) ? ", or " + with : "";
+    String orWithout = canMove ? "; " + without : "";
+    return switch (hold.reason()) {
+      case PAUSED, DRAINED ->
+          "run `meshctl node update --availability active %s`%s".formatted(node, orWith);
+      case DOWN -> "start " + node + orWithout;
+      case NO_ENGINE -> "start Docker on " + node + orWithout;
+      case NOT_IN_CLUSTER ->
+          hold.homes().getFirst().nodeId().isEmpty()
+              ? "let " + node + " join; " + without
+              : "once %s has joined again, run %s; %s"
+                  .formatted(node, noCopy.formatted(node), without);
+      case EXCLUDED ->
+          "let the constraints allow %s again%s%s"
+              .formatted(node, home != null && home.up() ? orWith : "", orWithout);
+      case SEVERAL_HOMES ->
+          "run " + noCopy.formatted("NODE") + " with the one that has the right data";
+      case AT_HOME ->
+          (service.runningUpdate() != null && service.previousSpec() != null
+                  ? "if its update is the cause, roll that back"
+                  : "remove the cause")
+              + orWith;
+      case NO_DATA, RELEASED, GIVEN_UP, WRITER_FIRST, MOVING -> "";
+    };
+  }
+
+  /** The text with the fix, as the error of the pending task. */
+  public String error() {
+    return fix.isEmpty() ? text : text + "; " + fix;
+  }
+}
