@@ -112,9 +112,17 @@ public record VolumeHome(
         : new VolumeHome(node.id(), left, releasedTask, mounts, node.hostname(), copies);
   }
 
-  /** For managers before log format 17. */
-  public VolumeHome withoutNames() {
-    return new VolumeHome(nodeId, left, releasedTask, mounts, null, null);
+  /** Without what managers of that {@link CommandFormat} do not know. */
+  public VolumeHome knownTo(int format) {
+    return format >= CommandFormat.HELD_SLOTS
+        ? this
+        : new VolumeHome(
+            nodeId,
+            left,
+            releasedTask,
+            format >= CommandFormat.NODE_DATA ? mounts : null,
+            null,
+            null);
   }
 
   /** On another node, for a slot that leaves nothing behind. */

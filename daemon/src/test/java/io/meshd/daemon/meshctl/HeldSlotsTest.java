@@ -82,11 +82,12 @@ class HeldSlotsTest extends MeshctlOnSimulation {
 
   private void beginMove(String service, String to, String... volumes) {
     ServiceRecord record = machine.service(service);
-    VolumeHome home = record.homes().get(1L);
+    long slot = record.jobStatus() == null ? 1 : 0;
+    VolumeHome home = record.homes().get(slot);
     SlotMove.Phase phase = volumes.length == 0 ? SlotMove.Phase.DONE : SlotMove.Phase.COPYING;
     String from = home == null ? "" : home.nodeId();
     SlotMove move = new SlotMove("move", from, to, List.of(volumes), phase, simulation.at());
-    machine.done(new Command.BeginMove(simulation.at(), record.id(), 1, move));
+    machine.done(new Command.BeginMove(simulation.at(), record.id(), slot, move));
     pass(30);
   }
 
@@ -365,6 +366,17 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     happen("drained");
     change("backup", "--force");
     assertTrue(error("backup").contains("waiting for node host2"), error("backup"));
+    beginMove("backup", "n3");
+    assertEquals("n3", node("backup"));
+  }
+
+  @Test
+  void jobWithADirectoryOfItsOwnDoesNotReadTheCopyThatTheDatabaseHasLeft() {
+    givenDatabase(VOLUME);
+    givenService("backup", JOB + VOLUME + ",readonly --mount type=bind,src=/b,dst=/b", "exit=0");
+    beginMove("db", "n3");
+    change("backup", "--force");
+    assertTrue(error("backup").contains("between the nodes host2, host3"), error("backup"));
   }
 
   @Test
@@ -387,6 +399,18 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     meshctl("service rm renamed");
     givenService("db", VOLUME, "");
     assertTrue(error("db").contains("between the nodes host2, host3"), error("db"));
+  }
+
+  @Test
+  void renamedServiceIsHeldBeforeItHasRunAndKnowsTheOldCopies() {
+    givenDatabase(VOLUME);
+    beginMove("db", "n3");
+    meshctl("node update --availability drain host3");
+    meshctl("service rm db");
+    givenService("renamed", VOLUME, "");
+    nodesWithData("host2");
+    change("renamed", "--constraint-add node.hostname==host2");
+    assertTrue(error("renamed").contains("host2 has only an old copy"), error("renamed"));
   }
 
   @Test

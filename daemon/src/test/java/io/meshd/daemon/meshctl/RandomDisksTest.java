@@ -86,7 +86,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
   private Random random = new Random(0);
 
   static IntStream sequences() {
-    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 6);
+    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 4);
   }
 
   @ParameterizedTest
@@ -188,6 +188,10 @@ class RandomDisksTest extends MeshctlOnSimulation {
   private void runJob(String name) {
     boolean exists =
         machine.state().services().values().stream().anyMatch(one -> one.name().equals(name));
+    if (exists && random.nextInt(3) == 0) {
+      command("service rm " + name);
+      exists = false;
+    }
     command(
         exists
             ? "service update -d --force " + name

@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,6 +25,7 @@ record NewHome(@Nullable NodeRecord node, String why) {
   private static final int NAMED_NODES = 3;
 
   static NewHome find(
+      VolumeWriters writers,
       ServiceRecord service,
       long slot,
       SlotHold hold,
@@ -35,7 +37,7 @@ record NewHome(@Nullable NodeRecord node, String why) {
     boolean complete = true;
     for (NodeRecord node :
         candidates.stream().sorted(Comparator.comparing(NodeRecord::hostname)).toList()) {
-      if (hold.homes().getFirst().hasOldCopyOn(node)) {
+      if (writers.hasOldCopy(service, slot, hold, node)) {
         refusals.add(node.hostname() + " has only an old copy");
         continue;
       }

@@ -122,6 +122,9 @@ final class ServiceTasks {
         .collect(Collectors.groupingBy(TaskRecord::slot))
         .forEach((number, of) -> bySlot.put(number, slotBuilder.build(number, "", of)));
     homes.record(bySlot);
+    if (homes.hold() && service.homes().isEmpty() && bySlot.size() == 1) {
+      picker.watchEverything(); // it may inherit the home of another service
+    }
     int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {
       scale(bySlot, ServiceSpecs.replicas(service.spec()), newSlots);

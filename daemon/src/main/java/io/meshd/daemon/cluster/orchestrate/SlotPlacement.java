@@ -70,10 +70,9 @@ final class SlotPlacement {
           .forEach(avoided::add);
       choice = picker.pick(version, task, leaving, avoided);
     }
-    NodeRecord node = state.nodes().get(choice.nodeId());
-    if (node != null && homes.hold()) {
-      writers.place(service, slot.number, node);
-    } else if (node == null && LocalVolumes.areTracked(service)) {
+    if (!choice.nodeId().isEmpty() && homes.hold()) {
+      writers.place(service, slot.number, choice.nodeId());
+    } else if (choice.nodeId().isEmpty() && LocalVolumes.areTracked(service)) {
       picker.watchEverything(); // a writer of its volume may appear
     }
     return choice;
@@ -101,7 +100,7 @@ final class SlotPlacement {
   /** Where a held slot may go whose node the constraints of that version exclude. */
   NewHome newHome(Slot slot, SlotHold hold, ServiceRecord version) {
     List<NodeRecord> candidates = picker.forReplacementOf(version, slot.lastPlaced());
-    return NewHome.find(version, slot.number, hold, candidates, sources, plan);
+    return NewHome.find(writers, version, slot.number, hold, candidates, sources, plan);
   }
 
   /** See {@link VolumeHomes#startsFirst}. */

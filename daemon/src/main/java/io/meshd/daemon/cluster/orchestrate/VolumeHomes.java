@@ -14,6 +14,7 @@ import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.LocalVolumes;
 import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.SlotSource;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ final class VolumeHomes {
   private final ServiceRecord service;
   private final Plan plan;
   private final boolean applies;
+  private final boolean hold;
 
   VolumeHomes(VolumeWriters cluster, ServiceRecord service, Plan plan) {
     this.cluster = cluster;
@@ -51,11 +53,12 @@ final class VolumeHomes {
     applies =
         LocalVolumes.areTracked(service)
             && CommandFormat.agreed(state) >= CommandFormat.VOLUME_HOMES;
+    hold = applies && !LocalVolumes.names(service).isEmpty();
   }
 
   /** Whether the service's slots have data of their own making to return to. */
   boolean hold() {
-    return applies && !LocalVolumes.names(service).isEmpty();
+    return hold;
   }
 
   /**
@@ -66,12 +69,12 @@ final class VolumeHomes {
   List<Slot> removalOrder(Collection<Slot> slots) {
     return slots.stream()
         .sorted(
-            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || hasDataAsLastOne(slot))
+            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || hasDataToReturnTo(slot))
                 .thenComparingLong(slot -> -slot.number))
         .toList();
   }
 
-  private boolean hasDataAsLastOne(Slot slot) {
+  private boolean hasDataToReturnTo(Slot slot) {
     return present(slot) != null && !of(slot).mayLeave();
   }
 
@@ -84,12 +87,12 @@ final class VolumeHomes {
     if (!applies && !service.moves().containsKey(slot.number)) {
       return SlotHold.NO_DATA;
     }
-    SlotHold hold =
+    SlotHold found =
         SlotHold.of(cluster, version, slot.number, present(slot), slot.tasks, plan.now());
-    if (hold.until() != null) {
-      plan.wakeAt(hold.until());
+    if (found.until() != null) {
+      plan.wakeAt(found.until());
     }
-    return hold;
+    return found;
   }
 
   /**
@@ -101,9 +104,9 @@ final class VolumeHomes {
     if (config == null || !config.startsFirst() || !hold()) {
       return config != null && config.startsFirst();
     }
-    SlotHold hold = of(slot);
-    if (hold.held()) {
-      NodeRecord node = hold.requiredNode(state);
+    SlotHold found = of(slot);
+    if (found.held()) {
+      NodeRecord node = found.requiredNode(state);
       return node != null && !LocalVolumes.hasOtherNode(state, service, node.id());
     }
     return slot.running() || present(slot) != null;
@@ -167,10 +170,14 @@ final class VolumeHomes {
         writers.reversed().stream().filter(TaskRecord::wanted).findFirst().orElse(null);
     VolumeHome home = cluster.recorded(service, slot.number);
     if (home == null) {
-      if (writers.isEmpty()) {
-        return null;
+      home = inherited(slot);
+      TaskRecord last = running != null || writers.isEmpty() ? running : writers.getFirst();
+      if (last != null && (home == null || !home.nodeId().equals(last.nodeId()))) {
+        home = VolumeHome.on(last.nodeId(), null);
       }
-      home = VolumeHome.on(Objects.requireNonNullElse(running, writers.getFirst()).nodeId(), null);
+    }
+    if (home == null) {
+      return null;
     }
     home = home.named(state);
     if (running != null && !running.nodeId().equals(home.nodeId())) {
@@ -183,7 +190,28 @@ final class VolumeHomes {
         break;
       }
     }
-    return format >= CommandFormat.HELD_SLOTS ? home : home.withoutNames();
+    return home.knownTo(format);
+  }
+
+  /**
+   * The home that a single replica takes over from the writer of its volumes, such as a service
+   * that it renames. It is held there even before it has run, and knows the same old copies.
+   */
+  private @Nullable VolumeHome inherited(Slot slot) {
+    if (service.jobStatus() != null || ServiceSpecs.replicas(service.spec()) > 1) {
+      return null;
+    }
+    SlotHold found = SlotHold.of(cluster, service, slot.number, null, slot.tasks, plan.now());
+    Map<String, String> mounts = new TreeMap<>();
+    found.sources().stream()
+        .filter(SlotSource::writable)
+        .forEach(one -> mounts.put(String.valueOf(one.mount().source()), one.kind().word()));
+    VolumeHome writers = found.homes().size() == 1 ? found.homes().getFirst() : null;
+    // Only a stored home has a hostname. Until then the writer has not run either.
+    return writers == null || writers.hostname() == null || mounts.isEmpty()
+        ? null
+        : new VolumeHome(
+            writers.nodeId(), Map.of(), null, mounts, writers.hostname(), writers.copies());
   }
 
   /** The home of a slot whose task runs on another node. */

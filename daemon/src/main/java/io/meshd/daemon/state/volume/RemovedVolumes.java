@@ -72,26 +72,38 @@ public final class RemovedVolumes {
   @Nullable VolumeHome find(ServiceRecord service, long slot) {
     for (SlotSource source :
         nodesByKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, null)) {
-      String key = slotKey(service, slot, source.mount());
-      for (NodeRecord node : nodesByKey.get(key)) {
-        Map<String, String> left = new TreeMap<>(leftByKey.getOrDefault(key, Map.of()));
-        Map<String, String> copies = new TreeMap<>(Maps.toMap(left.keySet(), state::hostname));
-        left.values().removeIf(String::isEmpty);
-        return new VolumeHome(
-            node.id(), left, null, null, node.hostname(), copies.isEmpty() ? null : copies);
+      List<VolumeHome> homes = homes(slotKey(service, slot, source.mount()));
+      if (!homes.isEmpty()) {
+        return homes.getFirst();
       }
     }
     return null;
   }
 
-  /** The nodes on which removed services have last written to that volume. */
-  List<NodeRecord> nodesWith(String volume) {
-    return nodesByKey.get(volumeKey(volume));
+  /** Where removed services have last written to that volume. */
+  List<VolumeHome> homesOf(String volume) {
+    return homes(volumeKey(volume));
+  }
+
+  private List<VolumeHome> homes(String key) {
+    Map<String, String> left = new TreeMap<>(leftByKey.getOrDefault(key, Map.of()));
+    Map<String, String> copies = new TreeMap<>(Maps.toMap(left.keySet(), state::hostname));
+    left.values().removeIf(String::isEmpty);
+    return nodesByKey.get(key).stream()
+        .map(
+            node ->
+                new VolumeHome(
+                    node.id(), left, null, null, node.hostname(), copies.isEmpty() ? null : copies))
+        .toList();
   }
 
   /** Whether a removed service had taken that volume from the node to another. */
   boolean hasOldCopy(String volume, NodeRecord node) {
-    return leftByKey.getOrDefault(volumeKey(volume), Map.of()).containsKey(node.id());
+    String key = volumeKey(volume);
+    // A node that has joined again has another ID, and may have become the home again since.
+    return !nodesByKey.containsEntry(key, node)
+        && leftByKey.getOrDefault(key, Map.of()).keySet().stream()
+            .anyMatch(id -> state.hostname(id).equals(node.hostname()));
   }
 
   /** The nodes whose records change when the service is removed by an entry of that format. */

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,23 +97,26 @@ public record SlotHold(
     boolean earlierRules = recorded != null && hasEarlierRules(state, recorded, tasks);
     List<SlotSource> own = recorded == null ? List.of() : own(state, recorded, local, earlierRules);
     if (recorded != null && !own.isEmpty()) {
-      List<VolumeHome> rivals = cluster.successors(service, slot, recorded, own);
+      List<VolumeHome> rivals = cluster.successors(service, slot, recorded, local);
       return rivals.isEmpty()
           ? onNode(state, service, recorded, own, true, tasks, now)
-          : new SlotHold(Reason.SEVERAL_HOMES, true, rivals, own, null);
-    }
-    SlotHold following = follow(cluster, service, slot, recorded, local, tasks, now);
-    if (following != null) {
-      return following;
+          : new SlotHold(Reason.SEVERAL_HOMES, true, rivals, local, null);
     }
     List<SlotSource> used =
         local.stream()
             .filter(source -> !earlierRules || source.kind() != SourceKind.PLUGIN)
             .filter(source -> source.writable() || cluster.isWritten(source))
             .toList();
-    return recorded == null || used.isEmpty()
-        ? NO_DATA
-        : onNode(state, service, recorded, used, false, tasks, now);
+    SlotHold staying =
+        recorded == null || used.isEmpty()
+            ? NO_DATA
+            : onNode(state, service, recorded, used, false, tasks, now);
+    // A person may have chosen a home at which the slot has not run yet.
+    boolean chosen = recorded != null && recorded.mounts() == null && !staying.mayLeave();
+    return chosen
+        ? staying
+        : Objects.requireNonNullElse(
+            follow(cluster, service, slot, recorded, local, tasks, now), staying);
   }
 
   /** The sources by which a slot with that record is held; empty if it is not. */
@@ -184,8 +188,8 @@ public record SlotHold(
           ? null
           : new SlotHold(Reason.SEVERAL_HOMES, true, homes, volumes, null);
     }
-    boolean secondary = job || volumes.stream().noneMatch(SlotSource::writable);
-    return secondary && cluster.hasUnplacedWriter(service, slot, volumes)
+    return SlotSource.areSecondary(service, volumes)
+            && cluster.hasUnplacedWriter(service, slot, volumes)
         ? new SlotHold(Reason.WRITER_FIRST, true, List.of(), volumes, null)
         : null;
   }
@@ -238,11 +242,10 @@ public record SlotHold(
   /** Null for no limit. Until all managers are upgraded, only a slot's own plain volume waits. */
   private static @Nullable Duration volumeWait(
       ClusterState state, List<SlotSource> sources, boolean held) {
-    boolean waits =
-        held
-            || sources.stream()
-                    .anyMatch(one -> one.own() && one.writable() && one.kind() == SourceKind.VOLUME)
-                && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS;
+    boolean hasVolume =
+        sources.stream()
+            .anyMatch(one -> one.own() && one.writable() && one.kind() == SourceKind.VOLUME);
+    boolean waits = held || (hasVolume && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS);
     return waits ? SwarmSettings.volumeWait(state) : Duration.ZERO;
   }
 

@@ -40,6 +40,11 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
         .toList();
   }
 
+  /** Whether a service with these sources is a job, or only reads them. */
+  static boolean areSecondary(ServiceRecord service, List<SlotSource> sources) {
+    return ServiceSpecs.job(service.spec()) || sources.stream().noneMatch(SlotSource::writable);
+  }
+
   /** Whether the mount's source outlasts a task, wherever it is. */
   public static boolean isStorage(Containers.Mount mount) {
     return SourceKind.of(mount) != SourceKind.NO_DATA

@@ -47,16 +47,27 @@ public final class VolumeWriters {
     return state;
   }
 
-  /** The slot's stored home, or else the one that a removed service of its name had; or null. */
+  /**
+   * The slot's stored home, or else the one that a removed service of its name had; or null. A job
+   * or a reader does not return to a node from which all its volumes have been taken elsewhere.
+   */
   public @Nullable VolumeHome recorded(ServiceRecord service, long slot) {
     VolumeHome stored = service.homes().get(slot);
-    return stored != null ? stored : removed().find(service, slot);
+    VolumeHome former = stored == null ? removed().find(service, slot) : null;
+    if (former == null) {
+      return stored;
+    }
+    List<SlotSource> sources = SlotSource.of(service, null);
+    return SlotSource.areSecondary(service, sources)
+            && superseded(service, slot, former, sources).equals(sources)
+        ? null
+        : former;
   }
 
   /** Notes a task that has got a node since this state. */
-  public void place(ServiceRecord service, long slot, NodeRecord node) {
+  public void place(ServiceRecord service, long slot, String nodeId) {
     if (!service.homes().containsKey(slot)) {
-      add(byVolume(), service, slot, VolumeHome.on(node.id(), node.hostname()));
+      add(byVolume(), service, slot, VolumeHome.on(nodeId, null));
     }
   }
 
@@ -105,38 +116,57 @@ public final class VolumeWriters {
       List<Writer> lasting =
           placed.stream().filter(one -> !ServiceSpecs.job(one.service.spec())).toList();
       List<VolumeHome> homes = homes(lasting.isEmpty() ? placed : lasting);
-      for (NodeRecord node : removed().nodesWith(name)) {
+      for (VolumeHome home : homes) {
+        found.merge(home.key(state), home, VolumeWriters::stored);
+      }
+      for (VolumeHome former : removed().homesOf(name)) {
+        NodeRecord node = Objects.requireNonNull(former.node(state));
         if (homes.stream().noneMatch(home -> home.hasOldCopyOn(node))) {
-          found.put(node.id(), VolumeHome.on(node.id(), node.hostname()));
+          found.merge(node.id(), former, VolumeWriters::stored);
         }
       }
-      homes.forEach(home -> found.put(home.key(state), home));
     }
     return List.copyOf(found.values());
   }
 
+  /** Of two homes on one node, prefers one that is not merely a first task's. */
+  private static VolumeHome stored(VolumeHome one, VolumeHome other) {
+    return one.hostname() == null ? other : one;
+  }
+
   /**
-   * Checks a home that comes from a removed service of the same name. If another service has since
-   * taken one of its volumes elsewhere, only a person knows which copy counts.
+   * Checks the home of a job, or one that comes from a removed service of the same name. If another
+   * service has since taken one of its volumes elsewhere, only a person knows which copy counts.
    *
    * @return the homes to choose from; empty if the recorded one stands
    */
   List<VolumeHome> successors(
       ServiceRecord service, long slot, VolumeHome recorded, List<SlotSource> sources) {
-    NodeRecord node = recorded.node(state);
-    if (node == null || service.homes().containsKey(slot)) {
+    boolean jobHasRun = ServiceSpecs.job(service.spec()) && recorded.mounts() != null;
+    if (service.homes().containsKey(slot) && !jobHasRun) {
       return List.of();
     }
-    List<SlotSource> superseded =
-        sources.stream()
-            .filter(source -> source.kind().isNamedVolume())
-            .filter(source -> hasOldCopy(service, source.nameOn(service, slot, null), node))
-            .toList();
     List<VolumeHome> others =
-        homesOf(service, slot, superseded).stream()
-            .filter(home -> !home.nodeId().equals(node.id()))
+        homesOf(service, slot, superseded(service, slot, recorded, sources)).stream()
+            .filter(home -> !home.nodeId().equals(recorded.nodeId()))
             .toList();
     return others.isEmpty() ? others : Stream.concat(Stream.of(recorded), others.stream()).toList();
+  }
+
+  /** The volumes of which that home has only the copy that another service has left. */
+  private List<SlotSource> superseded(
+      ServiceRecord service, long slot, VolumeHome home, List<SlotSource> sources) {
+    NodeRecord node = home.node(state);
+    return sources.stream()
+        .filter(source -> source.kind().isNamedVolume())
+        .filter(one -> node != null && hasOldCopy(service, one.nameOn(service, slot, null), node))
+        .toList();
+  }
+
+  /** Whether a held slot, or another writer of its volumes, has left a copy on that node. */
+  public boolean hasOldCopy(ServiceRecord service, long slot, SlotHold hold, NodeRecord node) {
+    return hold.homes().getFirst().hasOldCopyOn(node)
+        || !superseded(service, slot, VolumeHome.on(node.id(), null), hold.sources()).isEmpty();
   }
 
   private boolean hasOldCopy(ServiceRecord service, String volume, NodeRecord node) {

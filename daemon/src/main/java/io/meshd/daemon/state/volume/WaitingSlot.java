@@ -91,7 +91,7 @@ public record WaitingSlot(
     String text =
         switch (hold.reason()) {
           case SEVERAL_HOMES ->
-              "waiting for a choice between the nodes %s, which each have its %s"
+              "waiting for a choice between the nodes %s, which have different data for its %s"
                   .formatted(String.join(", ", nodes), data);
           case WRITER_FIRST -> "waiting for the service that writes to its " + data;
           default ->
@@ -143,7 +143,9 @@ public record WaitingSlot(
         CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
             && LocalVolumes.hasOtherNode(state, service, home == null ? "" : home.id());
     // A slot that only follows another service's volume has nothing to take along.
-    String orWith = canMove && service.homes().containsKey(slot) ? ", or " + with : "";
+    boolean ownsData =
+        service.homes().containsKey(slot) && hold.sources().stream().anyMatch(SlotSource::writable);
+    String orWith = canMove && ownsData ? ", or " + with : "";
     String orWithout = canMove ? "; " + without : "";
     return switch (hold.reason()) {
       case PAUSED, DRAINED ->
