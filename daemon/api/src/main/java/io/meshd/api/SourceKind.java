@@ -1,13 +1,17 @@
 package io.meshd.api;
 
 import io.meshd.api.settings.SocketPaths;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the source of a mount is, and so whether a task's writes stay on its node. Storage counts as
- * local unless it is known to be shared. Nodes report these words, and managers store them.
+ * local unless it is known to be shared. Nodes report these words, and managers store them. Of
+ * several kinds below one path, the last constant counts.
  */
 public enum SourceKind implements ApiEnum {
   /** A file, a socket, a tmpfs, a file system of the kernel, or an anonymous or per-task volume. */
@@ -21,9 +25,32 @@ public enum SourceKind implements ApiEnum {
   /** A volume of the local driver without options. */
   VOLUME;
 
-  /** As the option {@code type} of a volume, and {@code /proc/self/mountinfo}, name them. */
+  /**
+   * File systems that several machines mount, as the option {@code type} of a volume and {@code
+   * /proc/self/mountinfo} name them. The prefix {@code fuse.} is left out. virtiofs and 9p are not
+   * among them, because they usually show a directory of one hypervisor.
+   */
   private static final Set<String> NETWORK_FILE_SYSTEMS =
-      Set.of("nfs", "nfs4", "cifs", "smb3", "ceph");
+      words(
+          """
+          nfs nfs4 cifs smb3 smbfs afs coda davfs sshfs
+          ceph ceph-fuse glusterfs lustre beegfs gpfs gfs2 ocfs2 pvfs2 panfs wekafs quobyte
+          mfs moosefs lizardfs saunafs juicefs seaweedfs cubefs
+          s3fs s3ql gcsfuse goofys geesefs blobfuse blobfuse2 rclone
+          """);
+
+  /** File systems in memory, and those of the kernel. */
+  private static final Set<String> WITHOUT_DATA =
+      words(
+          """
+          tmpfs ramfs hugetlbfs devtmpfs devpts mqueue proc sysfs cgroup cgroup2 cpuset nsfs bpf
+          debugfs tracefs securityfs selinuxfs configfs efivarfs pstore fusectl binfmt_misc
+          resctrl rpc_pipefs nfsd lxcfs
+          """);
+
+  private static Set<String> words(String text) {
+    return Set.of(text.strip().split("\\s+", 0));
+  }
 
   /** Whether the data is on one node only. */
   public boolean isLocal() {
@@ -56,30 +83,57 @@ public enum SourceKind implements ApiEnum {
     if (!"volume".equalsIgnoreCase(mount.type())) {
       return NO_DATA;
     }
-    Containers.LogDriver driver =
-        mount.volumeOptions() == null ? null : mount.volumeOptions().driverConfig();
-    return driver == null
-        ? VOLUME
-        : ofVolume(
-            Objects.requireNonNullElse(driver.name(), ""),
-            Objects.requireNonNullElse(driver.options(), Map.of()));
+    return ofVolume(driver(mount), options(mount));
   }
 
   /** The kind of a volume with that driver and those options, if its scope is not global. */
   public static SourceKind ofVolume(String driver, Map<String, String> options) {
-    if (!driver.isEmpty() && !driver.equals("local")) {
+    if (isPlugin(driver)) {
       return PLUGIN;
+    }
+    if (boundPath(driver, options) != null) {
+      return DIRECTORY;
     }
     return options.isEmpty()
         ? VOLUME
         : ofFileSystem(Objects.requireNonNullElse(options.get("type"), ""));
   }
 
-  /** The kind of a directory on a file system of that type. */
+  /** The kind of a directory on a file system of that type. An unknown type is local. */
   public static SourceKind ofFileSystem(String type) {
-    if (NETWORK_FILE_SYSTEMS.contains(type)) {
+    String name = type.startsWith("fuse.") ? type.substring("fuse.".length()) : type;
+    if (NETWORK_FILE_SYSTEMS.contains(name)) {
       return SHARED;
     }
-    return type.equals("tmpfs") ? NO_DATA : DIRECTORY;
+    return WITHOUT_DATA.contains(name) ? NO_DATA : DIRECTORY;
+  }
+
+  /** The node's path behind a bind mount, or behind a volume that the spec makes one; or null. */
+  public static @Nullable String boundPath(Containers.Mount mount) {
+    return SocketPaths.isBind(mount) ? mount.source() : boundPath(driver(mount), options(mount));
+  }
+
+  /** The {@code device} of a volume of the local driver with {@code o=bind}; otherwise null. */
+  public static @Nullable String boundPath(String driver, Map<String, String> options) {
+    List<String> flags = List.of(String.valueOf(options.get("o")).split(",", -1));
+    return !isPlugin(driver) && (flags.contains("bind") || flags.contains("rbind"))
+        ? options.get("device")
+        : null;
+  }
+
+  private static boolean isPlugin(String driver) {
+    return !driver.isEmpty() && !driver.equals("local");
+  }
+
+  private static String driver(Containers.Mount mount) {
+    return config(mount).map(Containers.LogDriver::name).orElse("");
+  }
+
+  private static Map<String, String> options(Containers.Mount mount) {
+    return config(mount).map(Containers.LogDriver::options).orElse(Map.of());
+  }
+
+  private static Optional<Containers.LogDriver> config(Containers.Mount mount) {
+    return Optional.ofNullable(mount.volumeOptions()).map(Containers.VolumeOptions::driverConfig);
   }
 }

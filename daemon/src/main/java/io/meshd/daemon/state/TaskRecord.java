@@ -80,6 +80,9 @@ public record TaskRecord(
     /** A health check says that the task is ready, or its ports cannot be told from its node's. */
     public static final int UNCOUNTED = -1;
 
+    /** Managers drop a longer {@link #mountData}. */
+    public static final int MAX_MOUNTS = 100;
+
     private static final int MAX_ERROR_CHARS = 2000;
 
     /** A status without a count of listeners, and without health. */

@@ -42,8 +42,6 @@ public final class NodeInput {
   private static final Pattern OPEN_PORT = Pattern.compile("[0-9]{1,5}/(tcp|udp)");
   private static final Instant LAST_TIME = Instant.parse("9999-01-01T00:00:00Z");
 
-  private static final int MAX_MOUNTS = 100;
-
   private NodeInput() {}
 
   /** A node's description, without the fields that only responses have. */
@@ -115,7 +113,7 @@ public final class NodeInput {
         sent.listeners(),
         ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health(),
         data == null
-                || data.size() > MAX_MOUNTS
+                || data.size() > TaskRecord.Status.MAX_MOUNTS
                 || !data.stream().allMatch(NodeInput::isKindOfMount)
             ? null
             : data);

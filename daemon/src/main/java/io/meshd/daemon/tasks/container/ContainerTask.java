@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +97,7 @@ final class ContainerTask extends ManagedTask {
   private final Limits limits;
   private final EnginePolls polls = new EnginePolls();
   private final Thread thread;
+  private final AtomicBoolean examining = new AtomicBoolean();
 
   private volatile boolean closed;
   private volatile boolean healthCheck;
@@ -282,13 +284,11 @@ final class ContainerTask extends ManagedTask {
     while (isActive()) {
       catchUp();
       try {
-        List<String> mountData = engine.mountData(task());
-        synchronized (this) {
-          if (mountData != null) {
-            advance(stored().withMountData(mountData));
-          }
-        }
+        List<String> kinds = examineMounts();
         String id = engine.create(task(), pulling::add);
+        if (FoundMounts.hasLocalVolume(kinds)) {
+          var _ = examineMounts(); // a plugin's scope is known only from an existing volume
+        }
         advance(stored().withContainer(id));
         return;
       } catch (RefusedException e) {
@@ -305,6 +305,45 @@ final class ContainerTask extends ManagedTask {
         var _ = pause(RETRY);
       }
     }
+  }
+
+  private List<String> examineMounts() throws IOException {
+    List<String> kinds = engine.mounts.of(task());
+    synchronized (this) {
+      if (!kinds.isEmpty()) {
+        advance(stored().withMountData(kinds));
+      }
+    }
+    return kinds;
+  }
+
+  /**
+   * Examines the mounts of a task that an earlier release has started. A file system may hang, so
+   * another thread does it.
+   */
+  private void examineInheritedMounts() {
+    if (FoundMounts.areKinds(stored().mountData())
+        || Objects.requireNonNull(task().container()).mounts().isEmpty()
+        || examining.getAndSet(true)) {
+      return;
+    }
+    Thread.ofVirtual()
+        .name("container-mounts")
+        .start(
+            () -> {
+              try {
+                List<String> kinds = engine.mounts.of(task());
+                synchronized (this) {
+                  if (!closed) {
+                    change(stored().withMountData(kinds));
+                  }
+                }
+              } catch (IOException e) {
+                LOG.debug("task {}: {}", task().id(), e.toString()); // follow() tries again
+              } finally {
+                examining.set(false);
+              }
+            });
   }
 
   private synchronized void beginStart() {
@@ -364,6 +403,7 @@ final class ContainerTask extends ManagedTask {
     hadSignal = false;
     engineWasAway = false;
     healthCheck = !container.health().isEmpty();
+    examineInheritedMounts();
     if (stored().phase() == Phase.STARTING) {
       onProcess(container);
       if (stored().health() == null && (stored().phase() == Phase.RUNNING || isStopping())) {

@@ -53,6 +53,7 @@ final class EngineContainers {
   private final EngineNetworks networks;
   final EngineImages images;
   final ChosenNames names;
+  final FoundMounts mounts;
   final RestartedContainers restarted;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
@@ -82,6 +83,7 @@ final class EngineContainers {
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls);
     this.names = new ChosenNames(calls);
+    this.mounts = new FoundMounts(calls);
     this.restarted = new RestartedContainers(existing);
   }
 
@@ -237,11 +239,6 @@ final class EngineContainers {
       }
     }
     return runs;
-  }
-
-  /** See {@link FoundMounts#of}. */
-  @Nullable List<String> mountData(DesiredTask task) throws IOException {
-    return FoundMounts.of(Objects.requireNonNull(task.container()).mounts(), calls);
   }
 
   /** Starts a container, unless it runs. */

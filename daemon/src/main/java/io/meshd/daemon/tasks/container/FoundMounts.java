@@ -1,68 +1,88 @@
 package io.meshd.daemon.tasks.container;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
-import io.meshd.api.MountData;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.SocketPaths;
-import io.meshd.daemon.host.disk.DiskThreads;
-import io.meshd.daemon.tasks.engine.Engine;
-import java.io.File;
+import io.meshd.daemon.host.disk.PathKinds;
+import io.meshd.daemon.host.disk.TimedFileCalls;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds what a task's mounts are on this node. The spec does not tell: the Engine uses an existing
- * volume whatever its options are, and a bind's source may be a socket or a file.
+ * volume whatever its options are, and a bind's source may be a file, or on any file system.
  */
 final class FoundMounts {
-  private FoundMounts() {}
+  private final PathKinds paths = new PathKinds(TimedFileCalls.LIMIT);
+  private final EngineCalls calls;
 
-  /** A {@link MountData} for each mount; null if the spec says the same of all. Blocks. */
-  static @Nullable List<String> of(List<Containers.Mount> mounts, EngineCalls calls)
-      throws IOException {
-    List<MountData> found = new ArrayList<>();
-    for (Containers.Mount mount : mounts) {
-      found.add(of(mount, calls));
-    }
-    return found.equals(mounts.stream().map(MountData::of).toList())
-        ? null
-        : found.stream().map(MountData::word).toList();
+  FoundMounts(EngineCalls calls) {
+    this.calls = calls;
   }
 
-  private static MountData of(Containers.Mount mount, EngineCalls calls) throws IOException {
-    String source = Objects.requireNonNullElse(mount.source(), "");
-    if (SocketPaths.isBind(mount) && MountData.of(mount) != MountData.NONE) {
-      return DiskThreads.call(() -> isNoDirectory(new File(source)))
-          ? MountData.NONE
-          : MountData.of(mount);
-    }
-    JsonNode volume =
-        source.isEmpty() || !"volume".equalsIgnoreCase(mount.type())
-            ? null
-            : inspect(source, calls);
-    if (volume == null) {
-      return MountData.of(mount);
-    }
-    Map<String, String> options = new HashMap<>();
-    volume.path("Options").forEachEntry((name, value) -> options.put(name, value.asText()));
-    return MountData.ofVolume(volume.path("Driver").asText(), options);
+  /** Whether those are results of {@link #of}. meshd 0.8 stored other words, or none. */
+  static boolean areKinds(@Nullable List<String> words) {
+    return words != null
+        && words.stream().allMatch(word -> ApiEnum.find(SourceKind.values(), word) != null);
   }
 
-  private static boolean isNoDirectory(File source) {
-    return source.exists() && !source.isDirectory();
+  /** Whether a volume among those may have another kind once the Engine has created it. */
+  static boolean hasLocalVolume(List<String> words) {
+    return words.contains(SourceKind.VOLUME.word()) || words.contains(SourceKind.PLUGIN.word());
   }
 
-  /** Null if the Engine has no such volume. The container's creation reports any other refusal. */
-  private static @Nullable JsonNode inspect(String volume, EngineCalls calls) throws IOException {
+  /** The word of a {@link SourceKind} for each mount. Blocks. */
+  List<String> of(DesiredTask task) throws IOException {
+    List<String> found = new ArrayList<>();
+    for (Containers.Mount mount : Objects.requireNonNull(task.container()).mounts()) {
+      String source = Objects.requireNonNullElse(mount.source(), "");
+      // The templates are filled in here, so a source of one task has its ID.
+      boolean lasts = !source.isEmpty() && !source.contains(task.id());
+      found.add((lasts ? of(mount, source) : SourceKind.NO_DATA).word());
+    }
+    return found;
+  }
+
+  private SourceKind of(Containers.Mount mount, String source) throws IOException {
+    SourceKind specified = SourceKind.of(mount);
+    if (SocketPaths.isBind(mount) && specified.isLocal()) {
+      Containers.BindOptions options = mount.bindOptions();
+      return paths.of(source, options == null || !Boolean.TRUE.equals(options.nonRecursive()));
+    }
+    if (!"volume".equalsIgnoreCase(mount.type())) {
+      return specified;
+    }
+    EngineVolume volume;
     try {
-      return calls.get("/volumes/" + Engine.encoded(volume));
+      volume = EngineVolume.find(source, calls);
     } catch (RefusedException _) {
-      return null;
+      // For example, its plugin is down. The container's creation reports that.
+      return specified.isLocal() ? specified : SourceKind.DIRECTORY;
     }
+    String bound = volume == null ? SourceKind.boundPath(mount) : volume.boundPath();
+    if (bound != null) {
+      return paths.of(bound, true);
+    }
+    if (volume == null) {
+      return specified;
+    }
+    return volume.kind() == SourceKind.VOLUME && isShared(volume)
+        ? SourceKind.SHARED
+        : volume.kind();
+  }
+
+  /**
+   * Whether a plain volume, DATA-ROOT/volumes/NAME/_data, is on a network file system. Engines
+   * cannot share a data root, so one that is entirely on such a file system is this node's own.
+   */
+  private boolean isShared(EngineVolume volume) throws IOException {
+    String dataRoot = volume.mountpoint().replaceFirst("/volumes/[^/]+/_data$", "");
+    return paths.of(volume.mountpoint(), false) == SourceKind.SHARED
+        && paths.of(dataRoot, false) != SourceKind.SHARED;
   }
 }

@@ -55,6 +55,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
   private final TaskEgress egress;
+  private final TaskReports reports;
   private final ListenerReports listeners;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
@@ -106,6 +107,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.tasks = tasks;
     this.egress = new TaskEgress(tasks, plumbing.subnets());
     ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
+    this.reports = reports;
     this.listeners = new ListenerReports(tasks, reports);
     this.taskPass =
         new TaskPass(nodeId, dataplane, tasks, reports, replyPaths, forwarding.taskFacts());
@@ -163,6 +165,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     }
     ClusterState last = newest;
     newest = state;
+    reports.onState(state);
     if (last == null || !last.hasSameRecords(state)) {
       passes.wake();
     }

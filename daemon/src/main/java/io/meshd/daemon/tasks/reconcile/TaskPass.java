@@ -387,7 +387,8 @@ final class TaskPass {
           && record.nodeId().equals(nodeId)
           && !record.status().state().terminal()
           && (record.status().state() != TaskReports.stateOf(status.phase())
-              || !Objects.equals(record.status().health(), status.health()))
+              || !Objects.equals(record.status().health(), status.health())
+              || lacksMounts(record, status, state))
           && status.at().isBefore(before)) {
         reports.repeat(id, status);
       }
@@ -395,6 +396,16 @@ final class TaskPass {
     if (!stale) {
       own(state).stream().filter(this::neverStarted).forEach(this::reportNeverStarted);
     }
+  }
+
+  /** Whether managers would now store other words for the mounts, as after their upgrade. */
+  private static boolean lacksMounts(TaskRecord record, TaskStatus status, ClusterState state) {
+    List<String> found = status.mountData();
+    return found != null
+        && found.size() <= TaskRecord.Status.MAX_MOUNTS
+        && !Objects.equals(
+            record.status().mountData(),
+            TaskReports.withKnownMounts(record.status().withMountData(found), state).mountData());
   }
 
   /** Whether the task was to end before this node heard of it: no other node can report that. */

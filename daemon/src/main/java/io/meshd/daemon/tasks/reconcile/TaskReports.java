@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.TaskState;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.HostPort;
@@ -63,6 +64,8 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       new ControlLoop("task-reports", "report task status to the leader", this::send)
           .retryWith(Backoff.everySecond());
 
+  private volatile @Nullable ClusterState newest;
+
   // Guarded by this.
   private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
   private final Set<String> starting = new HashSet<>();
@@ -103,6 +106,18 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   /** Sets the action to run immediately after a change of a task, except within its preparation. */
   synchronized void onChange(Runnable action) {
     changed = action;
+  }
+
+  /** Sets the state that says which words for mounts the managers know. */
+  void onState(ClusterState state) {
+    newest = state;
+  }
+
+  /** The status with its mounts in words that all managers know: those of 0.8 drop others. */
+  static TaskRecord.Status withKnownMounts(TaskRecord.Status status, @Nullable ClusterState state) {
+    return state == null || status.mountData() == null
+        ? status
+        : status.withMountData(new Command.Report("", status).knownTo(state).status().mountData());
   }
 
   /** Reports a status again, unless a report of the task is waiting. */
@@ -182,7 +197,11 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       return;
     }
     try {
-      sink.report(batch);
+      ClusterState state = newest;
+      sink.report(
+          batch.stream()
+              .map(one -> new Command.Report(one.taskId(), withKnownMounts(one.status(), state)))
+              .toList());
     } catch (IOException | RuntimeException e) {
       failing(true);
       putBack(batch).run();

@@ -1,0 +1,93 @@
+package io.meshd.daemon.host.disk;
+
+import io.meshd.api.SourceKind;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds out whether a path of this node is a local directory, shared storage, or has no data. */
+public final class PathKinds {
+  private static final Logger LOG = LoggerFactory.getLogger(PathKinds.class);
+
+  private static final Path OWN_MOUNTS = Path.of("/proc/self/mountinfo");
+
+  /**
+   * The Engine's mounts. An option such as systemd's {@code ProtectHome=} would show meshd a tmpfs
+   * where the Engine has a disk, so a path is local if it is in either table.
+   */
+  private static final Path INIT_MOUNTS = Path.of("/proc/1/mountinfo");
+
+  private final TimedFileCalls<SourceKind> calls;
+
+  public PathKinds(Duration limit) {
+    calls = new TimedFileCalls<>(limit);
+  }
+
+  /**
+   * A path that does not exist has the kind of the directory in which it would be created. One that
+   * cannot be examined in time is local.
+   *
+   * @param recursive whether the mounts below the path count too
+   */
+  public SourceKind of(String path, boolean recursive) throws InterruptedIOException {
+    try {
+      return calls.call(List.of(path, recursive), () -> examine(Path.of(path), recursive));
+    } catch (InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      LOG.warn("cannot examine {}, so it counts as local storage: {}", path, e.getMessage());
+      return SourceKind.DIRECTORY;
+    }
+  }
+
+  private static SourceKind examine(Path path, boolean recursive) throws IOException {
+    if (Files.exists(path) && !Files.isDirectory(path)) {
+      return SourceKind.NO_DATA;
+    }
+    String real = resolve(path.toAbsolutePath()).toString();
+    return Collections.max(
+        List.of(
+            in(MountTable.read(OWN_MOUNTS), real, recursive),
+            in(
+                MountTable.read(Files.exists(INIT_MOUNTS) ? INIT_MOUNTS : OWN_MOUNTS),
+                real,
+                recursive)));
+  }
+
+  /** Resolves the symbolic links of the part that exists. Fails for a link without a target. */
+  private static Path resolve(Path path) throws IOException {
+    Path parent = path.getParent();
+    // Only a lookup inside an automount point mounts it.
+    if (Files.exists(path.resolve(".")) || Files.isSymbolicLink(path) || parent == null) {
+      return path.toRealPath();
+    }
+    return resolve(parent).resolve(path.getFileName()).normalize();
+  }
+
+  static SourceKind in(MountTable mounts, String path, boolean recursive) {
+    MountTable.Entry own = mounts.containing(path);
+    // A root file system belongs to one node, even if it comes from the network.
+    SourceKind kind =
+        own == null || own.point().equals("/")
+            ? SourceKind.DIRECTORY
+            : SourceKind.ofFileSystem(own.type());
+    if (kind.isLocal() || !recursive) {
+      return kind;
+    }
+    Stream<SourceKind> below =
+        mounts
+            .below(path)
+            .filter(entry -> !entry.point().startsWith("/proc/")) // has an autofs for binfmt_misc
+            .map(entry -> SourceKind.ofFileSystem(entry.type()));
+    return below.reduce(kind, BinaryOperator.maxBy(Comparator.naturalOrder()));
+  }
+}
