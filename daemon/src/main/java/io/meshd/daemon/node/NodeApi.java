@@ -68,6 +68,7 @@ final class NodeApi implements AutoCloseable {
   private final ApiServer server;
   private final Node node;
   private final ClusterAccess cluster;
+  private final SourceCheckCall sourceCheck;
   private final WhileActive<NodeInspection> inspection;
   private final WhileActive<ControlRoutes> controlRoutes;
   private final MountedSockets mountedSockets;
@@ -90,6 +91,7 @@ final class NodeApi implements AutoCloseable {
     this.server = server;
     this.node = node;
     cluster = new ClusterAccess(swarm, swarm::forward, new OtherNodes(), clock);
+    sourceCheck = new SourceCheckCall(cluster, engine);
     InetSocketAddress apiAddr = config.apiAddr();
     tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
@@ -137,6 +139,7 @@ final class NodeApi implements AutoCloseable {
     new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
     new PortForwardRoutes(cluster, relayParts).addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
+    sourceCheck.addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
   }
@@ -183,6 +186,10 @@ final class NodeApi implements AutoCloseable {
         new DashboardRoutes(address, config.dataDir().resolve("page-token"), overview::respond);
     dashboard.addToSocket(server.routes(), () -> cluster.control().localStatus().nodeAddress());
     plainServers.open(address, dashboard::addToPlain);
+  }
+
+  SourceCheckCall sourceCheck() {
+    return sourceCheck;
   }
 
   MountedSockets mountedSockets() {

@@ -7,7 +7,6 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.history.TermKeeper;
 import io.meshd.daemon.cluster.orchestrate.Orchestrator;
-import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.RoundTrip;
@@ -23,6 +22,7 @@ public final class LeaderDuties {
   private final Orchestrator orchestrator;
   private final AuthorityRotation rotation;
   private final TermKeeper terms;
+  private final SourceCheckCache sources = new SourceCheckCache(System::nanoTime);
 
   LeaderDuties(ClusterRole role, ReplicatedLog log, StateMachine machine, Proposer proposer) {
     OpenParts parts = role.parts;
@@ -33,7 +33,7 @@ public final class LeaderDuties {
     terms = parts.add(new TermKeeper(role::proposer), TermKeeper::start);
     orchestrator =
         new Orchestrator(
-            proposer, machine::subscribe, InstantSource.system(), Ids.random(), SourceChecks.NONE);
+            proposer, machine::subscribe, InstantSource.system(), Ids.random(), sources);
     parts.add(orchestrator::stop, _ -> log.onRole(this::onRole));
     machine.subscribe(rotation);
     machine.subscribe(parts.add(new RoleKeeper(log, machine::state), RoleKeeper::start));
@@ -60,6 +60,11 @@ public final class LeaderDuties {
       Function<String, NodeLiveness.GossipStatus> status, NodeLiveness.Prober prober) {
     liveness.useGossip(status);
     liveness.useProber(prober);
+  }
+
+  /** Sets how the leader asks a node whether it has a slot's data. */
+  public void setSourceCheck(SourceCheckCache.Asker nodes) {
+    sources.use(nodes);
   }
 
   void useRoundTrips(Function<String, RoundTrip> byNodeId) {
