@@ -42,10 +42,12 @@ final class SwarmImportTest {
     daemon.answer("POST /networks/create", 201, "{\"Id\":\"net\"}");
     daemon.answer("POST /configs/create", 201, "{\"ID\":\"config\"}");
     daemon.answer("POST /secrets/create", 201, "{\"ID\":\"secret\"}");
-    daemon.answer(
-        "POST /services/create",
-        400,
-        "{\"message\":\"rpc error: code = InvalidArgument desc = no such thing\"}");
+    for (String path : List.of("/services/create", "/mesh/v1/services/import")) {
+      daemon.answer(
+          "POST " + path,
+          400,
+          "{\"message\":\"rpc error: code = InvalidArgument desc = no such thing\"}");
+    }
     return daemon;
   }
 

@@ -146,6 +146,12 @@ public final class Paths {
    */
   public static final String DRY_RUN = MESH + "/rehearsal";
 
+  /**
+   * {@code POST}: creates a service as {@code /services/create} does. The parameter {@code homes}
+   * is a JSON object with the hostname of the node that has each slot's data, by slot number.
+   */
+  public static final String IMPORT_SERVICE = MESH + "/services/import";
+
   /** {@code GET}: {@link Mesh.State} of the asked node. */
   public static final String STATE = MESH + "/state";
 }

@@ -299,7 +299,8 @@ final class ImportPlan {
           new ImportStep.LeftOut(
               "service",
               name,
-              "importing a job would run it again: create it when you want it to run"));
+              "importing a job would run it again: create it when you want it to run"
+                  + new SlotNodes(service, service.path("Spec"), swarm).dataNote()));
     } else {
       steps.add(creation(name, service, translation));
     }
@@ -312,6 +313,7 @@ final class ImportPlan {
     ServiceProgress progress = ServiceProgress.of(service, swarm);
     ServiceTranslation.Translated translated = translation.translate(service, progress.spec());
     List<String> notes = new ArrayList<>(progress.notes());
+    SlotNodes slots = new SlotNodes(service, progress.spec(), swarm);
     if (progress.hold() != null) {
       if (!(translated.spec().at("/Mode/Replicated") instanceof ObjectNode replicated)) {
         return new ImportStep.LeftOut(
@@ -323,12 +325,14 @@ final class ImportPlan {
       replicated.put("Replicas", 0);
     }
     notes.addAll(translated.notes());
+    notes.addAll(slots.notes(here));
     return new ImportStep.Create(
         "service",
         name,
         service.path("ID").asText(),
         Paths.SERVICES + "/create",
         translated.spec(),
-        notes);
+        notes,
+        slots.homes(here));
   }
 }

@@ -2,8 +2,11 @@ package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
+import io.meshd.api.Paths;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.registry.RegistryLogins;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -80,7 +83,11 @@ final class ImportRun {
       body.put("Data", Base64.getEncoder().encodeToString(secrets.of(step.name())));
     }
     ServiceTranslation.identify(body, ids);
-    JsonNode answer = session.api().post(step.path(), login(body), body, JsonNode.class);
+    String path =
+        step.homes().isEmpty()
+            ? step.path()
+            : Paths.IMPORT_SERVICE + "?homes=" + ApiClient.encode(Json.text(step.homes()));
+    JsonNode answer = session.api().post(path, login(body), body, JsonNode.class);
     // Networks return "Id", all other objects "ID".
     ids.put(step.id(), answer.path("ID").asText(answer.path("Id").asText()));
     if (body.path("Driver").asText().equals("overlay")) {

@@ -83,7 +83,8 @@ final class ImportSource {
     ArrayNode tasks = copy.putArray("Tasks");
     for (JsonNode task : get(Paths.TASKS)) {
       if (task instanceof ObjectNode object) {
-        tasks.add(object.retain("ServiceID", "Slot", "NodeID", "DesiredState", "Status"));
+        tasks.add(
+            object.retain("CreatedAt", "ServiceID", "Slot", "NodeID", "DesiredState", "Status"));
       }
     }
     ImportFile swarm = ImportFile.of(copy);

@@ -2,6 +2,7 @@ package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Map;
 
 /** An object of a Docker Swarm, and whether it is made here. */
 sealed interface ImportStep {
@@ -29,10 +30,21 @@ sealed interface ImportStep {
    * A call that makes the object.
    *
    * @param id the object's ID in the Docker Swarm, by which other objects refer to it
+   * @param homes of a service: the hostnames of the nodes with its slots' data
    */
   record Create(
-      String kind, String name, String id, String path, ObjectNode body, List<String> notes)
-      implements ImportStep {}
+      String kind,
+      String name,
+      String id,
+      String path,
+      ObjectNode body,
+      List<String> notes,
+      Map<Long, String> homes)
+      implements ImportStep {
+    Create(String kind, String name, String id, String path, ObjectNode body, List<String> notes) {
+      this(kind, name, id, path, body, notes, Map.of());
+    }
+  }
 
   /**
    * A user's container, which the daemon of its node moves to the imported networks.

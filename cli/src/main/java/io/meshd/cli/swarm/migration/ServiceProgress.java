@@ -94,7 +94,7 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
   private static @Nullable String keepActiveSlots(
       JsonNode spec, ObjectNode replicated, Set<String> active, List<String> notes) {
     boolean renumbered = active.stream().anyMatch(slot -> Long.parseLong(slot) > active.size());
-    if (renumbered && SLOT_TEMPLATE.matcher(spec.toString()).find()) {
+    if (renumbered && usesSlotNumbers(spec)) {
       return "some of its tasks had finished, and the others would get their slot numbers";
     }
     long replicas = replicated.path("Replicas").asLong(1);
@@ -105,6 +105,10 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
               .formatted(active.size(), replicas, spec.path("Name").asText(), replicas));
     }
     return null;
+  }
+
+  static boolean usesSlotNumbers(JsonNode spec) {
+    return SLOT_TEMPLATE.matcher(spec.toString()).find();
   }
 
   /** Only the last task counts: on a drained node, it was shut down and did not finish. */
@@ -129,7 +133,7 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
     return TaskState.COMPLETE.matches(state) || TaskState.FAILED.matches(state);
   }
 
-  private static boolean isActive(JsonNode task) {
+  static boolean isActive(JsonNode task) {
     String state = task.path("DesiredState").asText();
     return (TaskState.READY.matches(state) || TaskState.RUNNING.matches(state))
         && !isFinished(task);

@@ -1,6 +1,5 @@
 package io.meshd.cli.swarm.migration;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
 import io.meshd.cli.command.CliCommand;
@@ -10,7 +9,6 @@ import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.UserEnvironment;
-import io.meshd.cli.http.VersionedChange;
 import io.meshd.cli.registry.RegistryLogins;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -82,30 +80,7 @@ public final class SwarmImport extends CliCommand {
         withRegistryAuth
             ? RegistryLogins.read(UserEnvironment.get(), session().err()::println)
             : null;
-    keepSwarmsFailover(here.swarm());
     return new ImportRun(session(), plan, contents, logins).run();
-  }
-
-  /** Only in a new cluster, since a later import must not undo what an operator has set. */
-  private void keepSwarmsFailover(JsonNode swarm) {
-    if (swarm.path("Spec").path(Swarm.VOLUME_WAIT).asLong() != Swarm.DEFAULT_VOLUME_WAIT.toNanos()
-        || !api().getTree(Paths.SERVICES).isEmpty()) {
-      return;
-    }
-    var _ =
-        VersionedChange.make(
-            () -> {
-              JsonNode now = api().getTree(Paths.SWARM);
-              api()
-                  .call(
-                      "POST",
-                      Paths.SWARM + "/update?version=" + now.at("/Version/Index"),
-                      now.withObject("/Spec").put(Swarm.VOLUME_WAIT, 0));
-              return now;
-            });
-    out()
-        .println(
-            "volume wait: 0s, as in Docker Swarm; with meshctl swarm update --volume-wait=5m, a task keeps its volume through a reboot");
   }
 
   private Swarm.SystemInfo info() {

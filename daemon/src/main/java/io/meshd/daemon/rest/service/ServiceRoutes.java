@@ -24,6 +24,7 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -75,6 +76,15 @@ final class ServiceRoutes {
     addChange(routes, "/create", _ -> null, this::create);
     addChange(routes, "/{id}/update", exchange -> exchange.param("id"), this::update);
     cluster.add(routes, "DELETE", Paths.SERVICES + "/{id}", this::remove);
+    routes.add(Routes.Access.LOCAL_AND_NODES, "POST", Paths.IMPORT_SERVICE, this::importService);
+  }
+
+  private void importService(Exchange exchange) throws Exception {
+    cluster.requireManager(exchange, ClusterAccess.WORKER);
+    ImportedHomes.requireManagersKnow(cluster.control().state());
+    cluster.dispatch(
+        exchange,
+        (call, proposer) -> create(call, proposer, ImportedHomes.read(call, proposer.state())));
   }
 
   /** Adds a call with a spec, which this node checks before an older leader can get it. */
@@ -154,6 +164,11 @@ final class ServiceRoutes {
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {
+    create(exchange, proposer, null);
+  }
+
+  private void create(Exchange exchange, Proposer proposer, @Nullable Map<Long, VolumeHome> homes)
+      throws InterruptedException {
     RequestFields fields = new RequestFields();
     Services.ServiceSpec spec =
         ServiceBody.created(exchange, fields, names.next(), proposer.state());
@@ -163,7 +178,7 @@ final class ServiceRoutes {
     RegistryAuth auth = RegistryAuthHeader.of(exchange);
     String id = ids.next();
     Function<Services.ServiceSpec, Command> command =
-        one -> new Command.CreateService(cluster.now(), id, one, forImage(spec, auth));
+        one -> new Command.CreateService(cluster.now(), id, one, forImage(spec, auth), homes);
     try {
       ClusterAccess.propose(proposer, command.apply(spec));
     } catch (ApiException e) {

@@ -102,10 +102,11 @@ public record SlotHold(
           ? onNode(state, service, recorded, own, true, tasks, now)
           : new SlotHold(Reason.SEVERAL_HOMES, true, rivals, local, null);
     }
+    boolean imported = recorded != null && recorded.mounts() == null;
     List<SlotSource> used =
         local.stream()
             .filter(source -> !earlierRules || source.kind() != SourceKind.PLUGIN)
-            .filter(source -> source.writable() || cluster.isWritten(source))
+            .filter(source -> source.writable() || imported || cluster.isWritten(source))
             .toList();
     SlotHold staying =
         recorded == null || used.isEmpty()
