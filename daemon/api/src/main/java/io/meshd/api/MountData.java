@@ -38,16 +38,12 @@ public enum MountData implements ApiEnum {
             Objects.requireNonNullElse(driver.options(), Map.of()));
   }
 
-  public static MountData ofVolume(String driver, Map<String, String> options) {
+  private static MountData ofVolume(String driver, Map<String, String> options) {
     String type = Objects.requireNonNullElse(options.get("type"), "");
-    if (isRemote(driver, type) || type.equals("tmpfs")) {
+    boolean plugin = !driver.isEmpty() && !driver.equals("local");
+    if (plugin || NETWORK_FILE_SYSTEMS.contains(type) || type.equals("tmpfs")) {
       return NONE;
     }
     return options.isEmpty() ? LOCAL : POSSIBLY_LOCAL;
-  }
-
-  /** Whether a volume of that driver, with that option {@code type}, is the same on all nodes. */
-  public static boolean isRemote(String driver, String type) {
-    return !(driver.isEmpty() || driver.equals("local")) || NETWORK_FILE_SYSTEMS.contains(type);
   }
 }

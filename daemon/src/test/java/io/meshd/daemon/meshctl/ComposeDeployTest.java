@@ -191,6 +191,22 @@ class ComposeDeployTest extends MeshctlOnSimulation {
     compose("placed: {" + VOLUME + "}").assertFails("last run on host3");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "driver: lvm | true",
+        "driver_opts: {type: tmpfs, device: tmpfs} | true",
+        "driver_opts: {type: glusterfs, device: 'server:/a'} | false"
+      })
+  void volumeTiesUnlessItIsKnownToBeShared(String volume, boolean tied) {
+    for (int deploy = 0; deploy < 2; deploy++) {
+      composeWith("volumes: {data: {name: rows, " + volume + "}}", "db: {scale: 2, " + VOLUME + "}")
+          .orFail();
+      assertEquals(tied, spec("s_db").toString().contains("node.id =="));
+    }
+  }
+
   @Test
   void globalServiceWithAVolumeIsNotTied() {
     compose("agent: {" + VOLUME + ", deploy: {mode: global}}").orFail();

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.SourceKind;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FileErrors;
 import java.io.IOException;
@@ -75,13 +76,22 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
   }
 
   private boolean isOnlyHere(Path source) {
+    return Files.exists(source) ? kindHere(source).isLocal() : source.startsWith(directory);
+  }
+
+  /**
+   * What a path is on meshctl's machine. A directory in memory counts as local, because the project
+   * may have its files there. So does one that cannot be examined.
+   */
+  static SourceKind kindHere(Path source) {
+    if (Files.exists(source) && !Files.isDirectory(source)) {
+      return SourceKind.NO_DATA;
+    }
     try {
-      return Files.exists(source)
-          ? Files.isDirectory(source)
-              && !Files.getFileStore(source).type().matches("nfs4?|cifs|smb3|ceph|fuse.*")
-          : source.startsWith(directory);
+      SourceKind kind = SourceKind.ofFileSystem(Files.getFileStore(source).type());
+      return kind == SourceKind.SHARED ? kind : SourceKind.DIRECTORY;
     } catch (IOException _) {
-      return true;
+      return SourceKind.DIRECTORY;
     }
   }
 

@@ -1,7 +1,6 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.MountData;
 import io.meshd.api.settings.ByteSize;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
@@ -105,10 +104,22 @@ record MountSettings(
     if (!declared.get("external").flag(false)) {
       stack.label(options);
     }
-    if (!MountData.isRemote(driver, declared.get("driver_opts").get("type").text())
-        && !service.hasDisposableData()) {
+    if (needsProjectNode(mount) && !service.hasDisposableData()) {
       service.localNeeds.add("volume " + (declared.exists() ? name : "at " + target));
     }
+  }
+
+  private boolean needsProjectNode(ObjectNode volume) {
+    return switch (PlannedService.kind(volume)) {
+      case SHARED -> false;
+      // A volume in memory has no lasting data, but the project's services may share it.
+      case NO_DATA, DIRECTORY, VOLUME -> true;
+      // If it already runs untied, its node has told the scheduler whether the plugin is local.
+      case PLUGIN ->
+          ProjectNode.wasTied(service.deployed)
+              || PlannedService.sources(service.deployed.path("Spec"), "volume")
+                  .noneMatch(volume.path("Source").asText()::equals);
+    };
   }
 
   static String anonymousName(PlannedService service, String target) {

@@ -3,10 +3,10 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.NodeContainer;
 import io.meshd.api.Paths;
+import io.meshd.api.SourceKind;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.grammar.UserEnvironment;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -125,7 +125,7 @@ final class OtherOwners {
     List<String> known = PlannedService.written(service.deployed.path("Spec")).toList();
     List<String> used = PlannedService.written(twin).toList();
     PlannedService.written(service.spec)
-        .filter(source -> used.contains(source) && !known.contains(source) && !isFile(source))
+        .filter(source -> used.contains(source) && !known.contains(source) && hasData(source))
         // 0.7 did not record the directory.
         .filter(
             source ->
@@ -140,9 +140,7 @@ final class OtherOwners {
   }
 
   /** Configuration files and sockets are often mounted without {@code :ro}. */
-  private static boolean isFile(String source) {
-    return source.startsWith("/")
-        && Files.exists(Path.of(source))
-        && !Files.isDirectory(Path.of(source));
+  private static boolean hasData(String source) {
+    return !source.startsWith("/") || BindSources.kindHere(Path.of(source)) != SourceKind.NO_DATA;
   }
 }

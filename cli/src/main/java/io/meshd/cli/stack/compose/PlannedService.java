@@ -3,9 +3,12 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Containers;
 import io.meshd.api.Json;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DisposableData;
+import io.meshd.cli.http.ApiClient;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -156,11 +159,18 @@ final class PlannedService {
     return mounts(spec, type).map(mount -> mount.path("Source").asText());
   }
 
-  /** The volumes and bind sources to which a spec can write. */
+  static SourceKind kind(JsonNode mount) {
+    return SourceKind.of(ApiClient.convert(mount, Containers.Mount.class));
+  }
+
+  /** The volumes and bind sources, local or shared, to which a spec can write data. */
   static Stream<String> written(JsonNode spec) {
-    return Stream.of("volume", "bind")
-        .flatMap(type -> mounts(spec, type))
-        .filter(mount -> !mount.path("ReadOnly").asBoolean())
+    return Stream.of("volume", "bind").flatMap(type -> written(spec, type));
+  }
+
+  static Stream<String> written(JsonNode spec, String type) {
+    return mounts(spec, type)
+        .filter(mount -> !mount.path("ReadOnly").asBoolean() && kind(mount) != SourceKind.NO_DATA)
         .map(mount -> mount.path("Source").asText());
   }
 }

@@ -77,6 +77,11 @@ final class ProjectNode {
     return "node.id == " + nodeId;
   }
 
+  /** Whether the last deploy has tied the service to the project's node. */
+  static boolean wasTied(JsonNode deployed) {
+    return wasTied(deployed, deployed.at("/Spec/Labels").path(ComposeLabels.NODE).asText());
+  }
+
   private static boolean wasTied(JsonNode deployed, String nodeId) {
     return deployed
         .at("/Spec/TaskTemplate/Placement/Constraints/0")
@@ -243,12 +248,11 @@ final class ProjectNode {
    */
   private void requireNoMove(PlannedService service, ProjectImages images) {
     JsonNode old = service.deployed.path("Spec");
-    boolean wasTied =
-        wasTied(service.deployed, old.path("Labels").path(ComposeLabels.NODE).asText());
+    boolean wasTied = wasTied(service.deployed);
     List<String> holders = new ArrayList<>();
     service.deployed.at("/LocalVolumes/Nodes").forEach(node -> holders.add(node.asText()));
     // The spec names neither the nodes of bind mounts nor the volumes that a node has added.
-    if (PlannedService.mounts(old, "bind").anyMatch(mount -> !mount.path("ReadOnly").asBoolean())
+    if (PlannedService.written(old, "bind").findAny().isPresent()
         || (!service.imageVolumes.isEmpty()
             && old.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES)
             && !images.volumes(old).map(Set::isEmpty).orElse(false))) {
