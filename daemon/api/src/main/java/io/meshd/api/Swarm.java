@@ -2,7 +2,6 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +30,6 @@ public final class Swarm {
 
   /** The value of {@link #VOLUME_WAIT} that removes the limit. */
   public static final long UNLIMITED_VOLUME_WAIT = -1;
-
-  /** That of a new cluster. It covers a reboot. */
-  public static final Duration DEFAULT_VOLUME_WAIT = Duration.ofMinutes(5);
 
   /** {@code POST /swarm/init}; answered with the node's ID as a JSON string. */
   public record InitRequest(
