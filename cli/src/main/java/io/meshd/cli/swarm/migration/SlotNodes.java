@@ -233,8 +233,8 @@ final class SlotNodes {
             ? "the node with its data is not known"
             : node + ", which has its data, has not joined";
     return held
-        ? "%s waits because %s; to start it with what a node has: meshctl service move --no-copy %s NODE"
-            .formatted(names, reason, slots.getFirst())
+        ? "%s %s because %s; to start it with what a node has: meshctl service move --no-copy %s NODE"
+            .formatted(names, slots.size() == 1 ? "waits" : "wait", reason, slots.getFirst())
         : "%s may start with an empty volume because %s".formatted(names, reason);
   }
 

@@ -81,7 +81,7 @@ final class ImportPlanTest {
             "service onhost: create[]",
             "service sctp: create[]",
             "service web: create[constraint node.id==h73fo7z4dpgrmzbsnd8kfcvyr becomes"
-                + " node.hostname==n1]"),
+                + " node.hostname==n1, keeps web.1, web.2 on n1 with its data]"),
         lines(newSwarm()));
   }
 

@@ -72,7 +72,9 @@ final class ServiceProgressTest {
         List.of(
             "scaled to 0 replicas because its restart condition is none, and the file does"
                 + " not record whether its tasks had finished; to start it: meshctl service scale"
-                + " seed=1"),
+                + " seed=1",
+            "seed.1 waits because the node with its data is not known; to start it with what a"
+                + " node has: meshctl service move --no-copy seed.1 NODE"),
         seed.notes());
   }
 
@@ -102,6 +104,7 @@ final class ServiceProgressTest {
   })
   void onlyFinishedServicesAreHeld(String condition, String tasks, int replicas, int notes) {
     service("seed").withObject("/Spec/TaskTemplate/RestartPolicy").put("Condition", condition);
+    service("seed").withObject("/Spec/TaskTemplate/ContainerSpec").remove("Mounts");
     addTasks(tasks);
     ImportStep.Create seed = created("seed");
     assertEquals(replicas, replicas(seed));
