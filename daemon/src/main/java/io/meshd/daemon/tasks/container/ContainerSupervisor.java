@@ -96,7 +96,8 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.listener = listener;
     this.kept = new KeptVolumes(folder);
     this.orphans =
-        new OrphanContainers(containers, kept, this::knows, this::endedTask, this::networksInUse);
+        new OrphanContainers(
+            engine, containers, kept, this::knows, this::endedTask, this::networksInUse);
     this.events =
         new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {

@@ -2,7 +2,9 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NoEngineException;
+import io.meshd.daemon.tasks.engine.VolumeArchive;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
@@ -28,6 +30,7 @@ final class OrphanContainers implements AutoCloseable {
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
   private static final Duration RETRY_LIMIT = Duration.ofSeconds(30);
 
+  private final Engine engine;
   private final EngineContainers containers;
   private final KeptVolumes kept;
   private final Predicate<String> known;
@@ -47,11 +50,13 @@ final class OrphanContainers implements AutoCloseable {
    * @param networks IDs of the cluster's networks that tasks are on
    */
   OrphanContainers(
+      Engine engine,
       EngineContainers containers,
       KeptVolumes kept,
       Predicate<String> known,
       Function<String, @Nullable DesiredTask> ended,
       Supplier<List<String>> networks) {
+    this.engine = engine;
     this.containers = containers;
     this.kept = kept;
     this.known = known;
@@ -97,6 +102,7 @@ final class OrphanContainers implements AutoCloseable {
         errors.attempt(() -> containers.names.release(container));
       }
     }
+    errors.attempt(() -> VolumeArchive.removeLeftovers(engine));
   }
 
   /**

@@ -151,7 +151,12 @@ class EngineContainersTest {
 
     try (OrphanContainers orphans =
         new OrphanContainers(
-            containers(folder), new KeptVolumes(folder), _ -> true, _ -> null, List::of)) {
+            new Engine(folder.resolve("engine"), folder.resolve("own")),
+            containers(folder),
+            new KeptVolumes(folder),
+            _ -> true,
+            _ -> null,
+            List::of)) {
       orphans.removeAll();
     }
 
