@@ -11,10 +11,12 @@ import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.StateDelta;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,7 +30,8 @@ import org.pcollections.PMap;
  * Selects what a node may know. As in Swarm it gets whole records of its own tasks only, with their
  * registry credentials, secrets and configs, and their services' labels for templates. Of all
  * services and of other tasks it gets the {@link SpecOutline}. With an {@link ImagePull} it gets
- * the image's name, and the credentials until it has reported.
+ * the image's name, and the credentials until it has reported. The two nodes of a {@link SlotMove}
+ * get it while it copies.
  */
 public final class NodeSecrets {
   /** No node's ID. The empty one is that of tasks without a node. */
@@ -62,7 +65,10 @@ public final class NodeSecrets {
     Map<String, ServiceRecord> services =
         each(
             state.services(),
-            one -> one.pulls().isEmpty() ? one : outline(one, one.spec().labels()));
+            one ->
+                one.pulls().isEmpty() && one.moves().isEmpty()
+                    ? one
+                    : outline(one, one.spec().labels()));
     return of(
         state
             .redacted()
@@ -117,6 +123,9 @@ public final class NodeSecrets {
     Set<String> nodes = new HashSet<>();
     RecordMap.eachChanged(from.tasks(), to.tasks(), task -> nodes.add(task.nodeId()));
     all.services().puts().values().forEach(service -> nodes.addAll(service.pulls().keySet()));
+    all.services().puts().values().stream()
+        .flatMap(service -> service.moves().values().stream())
+        .forEach(move -> nodes.addAll(List.of(move.from(), move.to())));
     Set<String> labelled =
         all.services().puts().values().stream()
             .filter(NodeSecrets::hasLabels)
@@ -206,13 +215,23 @@ public final class NodeSecrets {
     ServiceRecord outline =
         outline(service, (labels ? service.spec() : SpecOutline.of(service.spec())).labels());
     ImagePull pull = service.pulls().get(nodeId);
-    if (pull == null) {
+    if (pull == null && service.moves().isEmpty()) {
       return outline;
     }
     ServiceRecord.Edit edit = outline.new Edit();
-    edit.imagePulls = Map.of(nodeId, pull);
-    edit.registryAuth = pull.pending() ? service.registryAuth() : null;
+    if (pull != null) {
+      edit.imagePulls = Map.of(nodeId, pull);
+      edit.registryAuth = pull.pending() ? service.registryAuth() : null;
+    }
+    Map<Long, SlotMove> moves = new HashMap<>(service.moves());
+    moves.values().removeIf(move -> !copies(move, nodeId));
+    edit.slotMoves = moves.isEmpty() ? null : Map.copyOf(moves);
     return edit.build();
+  }
+
+  private static boolean copies(SlotMove move, String nodeId) {
+    return move.phase() == SlotMove.Phase.COPYING
+        && (move.from().equals(nodeId) || move.to().equals(nodeId));
   }
 
   private static ServiceRecord outline(

@@ -14,8 +14,10 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.state.format.StateDelta;
@@ -23,6 +25,8 @@ import io.meshd.daemon.state.template.TaskTemplates;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +73,30 @@ final class NodeSecretsTest {
     apply(create("t2", ""));
     apply(new Command.AssignTasks(TestCluster.AT, List.of(new Command.Assignment("t2", "n2"))));
     apply(new Command.RemoveTasks(TestCluster.AT, List.of("t1")));
+  }
+
+  @Test
+  void onlyTheTwoNodesOfACopyingMoveKnowIt() {
+    apply(new Command.SetVolumeHomes(TestCluster.AT, "s", Map.of(1L, VolumeHome.on("n2", null))));
+    ClusterState before = history.getLast();
+    var move = new SlotMove("m", "n2", "n3", List.of("rows"), SlotMove.Phase.COPYING, "");
+    apply(new Command.BeginMove(TestCluster.AT, "s", 1, move));
+    ClusterState during = history.getLast();
+    apply(new Command.EndMove(TestCluster.AT, "s", 1, "m", true));
+
+    for (String node : List.of("n1", "n2", "n3")) {
+      boolean involved = !node.equals("n1");
+      assertEquals(involved ? Map.of(1L, move) : Map.of(), moves(during, node));
+      assertEquals(Map.of(), moves(history.getLast(), node));
+      assertTrue(
+          !involved
+              || NodeSecrets.concerned(StateDelta.between(before, during), before, during)
+                  .test(node));
+    }
+  }
+
+  private static Map<Long, SlotMove> moves(ClusterState state, String node) {
+    return Objects.requireNonNull(NodeSecrets.of(state, node).services().get("s")).moves();
   }
 
   private static boolean leaks(ClusterState state) {
