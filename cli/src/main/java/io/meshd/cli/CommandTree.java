@@ -44,6 +44,7 @@ import io.meshd.cli.service.ServiceCreate;
 import io.meshd.cli.service.ServiceInspect;
 import io.meshd.cli.service.ServiceList;
 import io.meshd.cli.service.ServiceLogs;
+import io.meshd.cli.service.ServiceMove;
 import io.meshd.cli.service.ServicePs;
 import io.meshd.cli.service.ServicePublish;
 import io.meshd.cli.service.ServiceRebalance;
@@ -130,6 +131,7 @@ final class CommandTree {
       case "service publish" -> new ServicePublish();
       case "service rm" -> new ServiceRemove();
       case "service rollback" -> new ServiceRollback();
+      case "service move" -> new ServiceMove();
       case "service rebalance" -> new ServiceRebalance();
       case "service scale" -> new ServiceScale();
       case "service stats" -> new ServiceStats();
@@ -246,7 +248,7 @@ final class CommandTree {
           case "node" -> "demote drain inspect ls promote ps rm update";
           case "network" -> "connect create disconnect inspect ls prune rm update";
           case "service" ->
-              "access create inspect logs ls ps publish rebalance rm rollback scale stats unpublish update";
+              "access create inspect logs ls move ps publish rebalance rm rollback scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
           case "stack" -> "deploy ls ps rm services";
           case "container" -> "exec ls";

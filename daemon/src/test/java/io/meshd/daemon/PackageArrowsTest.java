@@ -149,12 +149,15 @@ class PackageArrowsTest {
       raft:               host.disk
       raft.transport:     raft security
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network
-                          rest.request rest.service rest.swarm rest.system state state.check
+                          rest.move rest.request rest.service rest.swarm rest.system state state.check
                           state.format state.machine tasks.engine tasks.plugin tasks.process
                           tasks.reconcile tasks.runtime
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state state.view tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
+      rest.move:          cluster.command cluster.control cluster.orchestrate host.linux http
+                          rest.container rest.request state state.format state.template state.volume
+                          tasks.engine
       rest.network:       cluster.command cluster.control host.link http observe.access rest.request
                           state state.check state.format state.machine state.view tasks.engine
                           tasks.plugin tasks.reconcile

@@ -55,6 +55,17 @@ public final class SignalHandler implements AutoCloseable {
         });
   }
 
+  /** Ends meshctl at Ctrl-C with the shell's code for that, because the operation ends too. */
+  public static SignalHandler failing(PrintStream err, String advice) {
+    return new SignalHandler(
+        INTERRUPT,
+        () -> {
+          err.println(System.lineSeparator() + advice);
+          err.flush();
+          Runtime.getRuntime().halt(130);
+        });
+  }
+
   @Override
   public void close() {
     Object original = ORIGINAL.get(signal);

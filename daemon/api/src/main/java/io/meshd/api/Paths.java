@@ -64,6 +64,9 @@ public final class Paths {
 
   public static final String REBALANCE = MESH + "/rebalance";
 
+  /** Followed by the verb of a {@link Moves move}. */
+  public static final String SLOT = MESH + "/services/{id}/";
+
   /** The root of the paths that a task with {@code io.meshd.socket=discovery} can call. */
   public static final String DISCOVERY = MESH + "/discovery";
 

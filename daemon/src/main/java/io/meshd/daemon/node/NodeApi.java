@@ -29,6 +29,7 @@ import io.meshd.daemon.rest.container.ClusterExecRoutes;
 import io.meshd.daemon.rest.container.NodeContainerRoutes;
 import io.meshd.daemon.rest.container.PortForwardRoutes;
 import io.meshd.daemon.rest.container.TaskRelay;
+import io.meshd.daemon.rest.move.VolumeRoutes;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.NodeRecord;
@@ -138,6 +139,7 @@ final class NodeApi implements AutoCloseable {
     WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
     new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
     new PortForwardRoutes(cluster, relayParts).addTo(routes);
+    new VolumeRoutes(cluster, relayParts, engine).addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     sourceCheck.addTo(routes);
     ControlRoutes.register(routes, controlRoutes);

@@ -13,6 +13,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.container.ContainerApi;
 import io.meshd.daemon.rest.container.LocalContainers;
 import io.meshd.daemon.rest.logs.LogRoutes;
+import io.meshd.daemon.rest.move.MoveRoutes;
 import io.meshd.daemon.rest.network.NetworkApi;
 import io.meshd.daemon.rest.network.PortSurvey;
 import io.meshd.daemon.rest.request.SpecVersions;
@@ -81,6 +82,7 @@ public record RestApi(
     networks.addTo(routes, ids, local.endpoints(), local.plugin(), clock);
     ServiceApi services = new ServiceApi(cluster, survey, versions, engine::answers);
     services.addTo(routes, ids);
+    new MoveRoutes(cluster, ids).addTo(routes);
     new DiscoveryRoutes(cluster).addTo(routes, services, nodes, ids);
     new DryRunRoutes(
             cluster,

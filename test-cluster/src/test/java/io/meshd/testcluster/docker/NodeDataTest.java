@@ -3,16 +3,12 @@ package io.meshd.testcluster.docker;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.testcluster.docs.DocTerminal;
 import io.meshd.testcluster.harness.Cluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/**
- * What real nodes report of their mounts, and the recipe for moving a volume. {@code
- * LocalVolumesTest} has the rules.
- */
+/** What real nodes report of their mounts. {@code LocalVolumesTest} has the rules. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NodeDataTest {
   private final Cluster cluster = Cluster.up(NodeDataTest.class, "--docker", "--nodes", "2");
@@ -65,14 +61,5 @@ class NodeDataTest {
                     cluster
                         .sh("n1", "meshctl service inspect mixed | jq -c '.[0].LocalVolumes.Names'")
                         .strip()));
-  }
-
-  @Test
-  void recipeMovesAVolumeWithItsService() {
-    createOnWorker("store", "--mount src=rows,dst=/rows");
-    cluster.sh("n1", "meshctl exec store touch /rows/one");
-    new DocTerminal(cluster, cluster.state())
-        .type("docs/reference/RECIPES.md", "n1# meshctl service scale store=0");
-    cluster.sh("n1", "docker exec $(docker ps -q -f volume=rows) test -e /rows/one");
   }
 }

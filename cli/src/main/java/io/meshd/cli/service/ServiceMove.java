@@ -1,0 +1,146 @@
+package io.meshd.cli.service;
+
+import io.meshd.api.Json;
+import io.meshd.api.Moves;
+import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
+import io.meshd.api.http.UnixHttp;
+import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.SignalHandler;
+import io.meshd.cli.format.HumanText;
+import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.UsageFailure;
+import io.meshd.cli.http.ApiClient;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(description = "Move a replica to another node, with its volumes")
+public final class ServiceMove extends CliCommand {
+  @Option(
+      names = "--cancel",
+      description = "Cancel an unfinished move, and start the task where it was")
+  boolean cancel;
+
+  @Option(
+      names = {"-d", "--detach"},
+      description = "Exit after the copy instead of waiting for the new task")
+  boolean detach;
+
+  @Option(
+      names = "--no-copy",
+      description = "Start the task with whatever data the node has, even none")
+  boolean noCopy;
+
+  @Option(
+      names = {"-q", "--quiet"},
+      description = "Suppress progress output")
+  boolean quiet;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.between(1, 2, "[OPTIONS] SERVICE[.SLOT] [NODE]");
+  }
+
+  @Override
+  public int run() {
+    if (cancel ? noCopy || arguments.size() != 1 : arguments.size() != 2) {
+      throw UsageFailure.plain(
+          cancel
+              ? "--cancel takes neither a node nor --no-copy"
+              : "name the node: meshctl service move SERVICE[.SLOT] NODE");
+    }
+    Progress progress = Progress.of(session(), quiet);
+    if (cancel) {
+      cancel(progress);
+    } else {
+      move(progress);
+    }
+    return 0;
+  }
+
+  private void cancel(Progress progress) {
+    Moves.Move move = api().post(path(argument(0), "cancel-move"), null, Moves.Move.class);
+    if (move.warning() != null) {
+      session().err().println("Warning: " + PlainText.line(move.warning()));
+    }
+    try {
+      if (!detach) {
+        new SlotWatch(session(), move, progress).awaitTask(move.fromId(), quiet);
+      }
+    } finally {
+      out().printf("The move was cancelled, and %s stays on %s.%n", move.name(), move.from());
+    }
+  }
+
+  private void move(Progress progress) {
+    Moves.Move move =
+        api()
+            .post(
+                path(argument(0), "move"),
+                new Moves.Request(argument(1), noCopy),
+                Moves.Move.class);
+    SlotWatch watch = new SlotWatch(session(), move, progress);
+    if (!move.volumes().isEmpty()) {
+      String unfinished =
+          "Unless another command has ended the move, %1$s stays stopped: run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`."
+              .formatted(move.name(), move.to());
+      try (SignalHandler _ = SignalHandler.failing(session().err(), unfinished)) {
+        watch.awaitStop();
+        copy(move, progress);
+      } catch (Failure e) {
+        throw new Failure(e.text() + "\n" + unfinished);
+      }
+    }
+    try {
+      if (!detach) {
+        watch.awaitTask(move.toId(), quiet);
+      }
+    } catch (Failure e) {
+      throw new Failure(e.text() + "\n" + result(move));
+    }
+    out().println(result(move));
+  }
+
+  private void copy(Moves.Move move, Progress progress) {
+    String path = path(move.name(), "finish-move") + "?move=" + move.id();
+    try (UnixHttp.Answer answer = api().open("POST", path, null, false);
+        BufferedReader in =
+            new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8))) {
+      for (String line = in.readLine(); line != null; line = in.readLine()) {
+        Moves.Report report = Json.MAPPER.readValue(line, Moves.Report.class);
+        String name = "volume " + report.volume();
+        switch (report.step()) {
+          case WAITING -> progress.show(name, "waiting for an earlier copy to end");
+          case COPYING -> progress.show(name, "copying, " + HumanText.bytes(report.bytes()));
+          case CHECKING -> progress.show(name, "checking, " + HumanText.bytes(report.bytes()));
+          case FAILED -> throw new Failure(PlainText.line(report.error()));
+          case DONE -> {
+            move.volumes().forEach(one -> progress.show("volume " + one, "copied and checked"));
+            return;
+          }
+        }
+      }
+      throw new Failure("incomplete response from daemon");
+    } catch (IOException e) {
+      throw new Failure("incomplete response from daemon: " + e.getMessage());
+    }
+  }
+
+  private String result(Moves.Move move) {
+    String moved = move.name() + " is on " + move.to();
+    if (!move.volumes().isEmpty()) {
+      return "%s now. The old copy stays on %s; remove it there with `%s`."
+          .formatted(moved, move.from(), Moves.removal(move.volumes()));
+    }
+    return noCopy ? moved + " now, with whatever data that node has." : moved + " already.";
+  }
+
+  private static String path(String slot, String verb) {
+    return Paths.SLOT.replace("{id}", ApiClient.encode(slot)) + verb;
+  }
+}

@@ -1,0 +1,74 @@
+package io.meshd.api;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The JSON of {@code meshctl service move}. A slot is {@code SERVICE[.SLOT]} in the paths. */
+public final class Moves {
+  private Moves() {}
+
+  /** {@code node}: the target's hostname or ID. */
+  public record Request(
+      @JsonProperty("Node") @Nullable String node,
+      @JsonProperty("NoCopy") @Nullable Boolean noCopy) {}
+
+  /**
+   * A move that has begun, or was cancelled.
+   *
+   * @param name {@code SERVICE.SLOT}
+   * @param fromId empty if the slot had no data; {@code from} and {@code to} are hostnames
+   * @param volumes those to copy; empty if nothing is left to do
+   * @param warning what a cancelled move has left behind
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Move(
+      @JsonProperty("ID") String id,
+      @JsonProperty("ServiceID") String serviceId,
+      @JsonProperty("Slot") long slot,
+      @JsonProperty("Name") String name,
+      @JsonProperty("FromID") String fromId,
+      @JsonProperty("From") String from,
+      @JsonProperty("ToID") String toId,
+      @JsonProperty("To") String to,
+      @JsonProperty("Volumes") List<String> volumes,
+      @JsonProperty("Warning") @Nullable String warning) {}
+
+  /** What a copy is doing. The last two end it. */
+  public enum Step {
+    /** Another copy of the same move has not ended yet. */
+    WAITING,
+    COPYING,
+    CHECKING,
+    DONE,
+    FAILED
+  }
+
+  /**
+   * A line of a copy's progress.
+   *
+   * @param bytes of the volume's archive, in this step
+   * @param error empty unless the copy has failed
+   */
+  public record Report(
+      @JsonProperty("Step") Step step,
+      @JsonProperty("Volume") String volume,
+      @JsonProperty("Bytes") long bytes,
+      @JsonProperty("Error") String error) {
+    public static final Report DONE = new Report(Step.DONE, "", 0, "");
+
+    public static Report failed(String error) {
+      return new Report(Step.FAILED, "", 0, error);
+    }
+  }
+
+  /** The shell commands that remove volumes, which the containers of ended tasks still hold. */
+  public static String removal(List<String> volumes) {
+    return "docker ps -aq %s | xargs -r docker rm; docker volume rm %s"
+        .formatted(
+            volumes.stream().map(name -> "-f volume=" + name).collect(Collectors.joining(" ")),
+            String.join(" ", volumes));
+  }
+}

@@ -1,0 +1,225 @@
+package io.meshd.daemon.rest.move;
+
+import io.meshd.api.Moves;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.cluster.orchestrate.TargetFit;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.template.TaskTemplates;
+import io.meshd.daemon.state.volume.SlotSource;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** Refuses a move that could not finish, or would split the data. Each error says what to do. */
+record MoveChecks(MovedSlot slot, NodeRecord target) {
+
+  /** For every move, with or without a copy. */
+  void requireMovable(Instant now) {
+    ClusterState state = slot.state();
+    for (NodeRecord node : state.nodes().values()) {
+      if (node.manager() && !node.knows(CommandFormat.HELD_SLOTS)) {
+        throw refusal(
+            "meshd on %s is too old: upgrade all managers first".formatted(node.hostname()));
+      }
+    }
+    if (slot.sources().isEmpty()) {
+      throw refusal("it has no data of its own on a node; use a constraint to place it");
+    }
+    if (ServiceSpecs.job(slot.service().spec())
+        && slot.tasks().stream()
+            .anyMatch(task -> isUnfinished(task) && !task.isOnLostNode(state.nodes()))) {
+      throw refusal("the job's task is running; wait until it has ended");
+    }
+    if (target.status() != NodeRecord.NodeState.READY) {
+      throw refusal(target.hostname() + " is not ready; see `meshctl node ls`");
+    }
+    if (!target.active()) {
+      throw refusal(
+          "%1$s is %2$s; first run `meshctl node update --availability active %1$s`"
+              .formatted(target.hostname(), target.drained() ? "drained" : "paused"));
+    }
+    String obstacle = TargetFit.obstacle(state, slot.service(), slot.number(), target, now);
+    if (obstacle != null) {
+      throw refusal(
+          "the scheduler rejects that node: %s; change the service or the node first"
+              .formatted(obstacle));
+    }
+  }
+
+  /** The node with the slot's data, if both nodes can copy. */
+  NodeRecord source() {
+    Map<String, String> labels = slot.service().spec().labels();
+    if (labels != null && labels.containsKey(ComposeLabels.NODE)) {
+      throw refusal("it belongs to a Compose project, whose services stay on the project's node");
+    }
+    if (slot.homeId().isEmpty()) {
+      throw refusal("no node is known to have its data; " + noCopy());
+    }
+    NodeRecord source = slot.state().nodes().get(slot.homeId());
+    if (source == null || !source.responds()) {
+      throw refusal(
+          "its data is on %s, which is %s; wait for that node, or, %s"
+              .formatted(
+                  slot.hostname(slot.homeId()),
+                  source == null ? "no longer in the cluster" : "not ready",
+                  noCopy()));
+    }
+    for (NodeRecord node : List.of(source, target)) {
+      if (!node.knows(CommandFormat.HELD_SLOTS)) {
+        throw refusal(
+            "meshd on %s is too old to copy volumes: upgrade it".formatted(node.hostname()));
+      }
+      if (!node.runsContainers()) {
+        throw refusal(node.hostname() + " has no running Docker Engine: start it");
+      }
+    }
+    return source;
+  }
+
+  /** The names of the volumes to copy. A directory that the slot only reads is not its data. */
+  List<String> volumes(NodeRecord source) {
+    TreeSet<String> names = new TreeSet<>();
+    for (SlotSource one : slot.sources()) {
+      String name = one.nameOn(slot.service(), slot.number(), source);
+      String there = one.nameOn(slot.service(), slot.number(), target);
+      if (one.kind().isNamedVolume() && !name.equals(there)) {
+        throw refusal("volume %s would be named %s there; %s".formatted(name, there, byHand()));
+      } else if (one.kind().isNamedVolume()) {
+        names.add(name);
+      } else if (one.writable()) {
+        throw directory(name, source);
+      }
+    }
+    if (names.isEmpty()) {
+      throw refusal("it has no volume to copy; " + noCopy());
+    }
+    return List.copyOf(names);
+  }
+
+  /** Refuses volumes that the tasks or the idle slots of other services would miss. */
+  void requireUnshared(NodeRecord source, List<String> volumes) {
+    ClusterState state = slot.state();
+    for (TaskRecord task : state.tasks().values()) {
+      ServiceRecord service = state.services().get(task.serviceId());
+      NodeRecord node = task.nodeId().equals(source.id()) ? source : target;
+      if (service == null
+          || slot.has(task)
+          || !isUnfinished(task)
+          || !task.nodeId().equals(node.id())) {
+        continue;
+      }
+      for (var mount : ServiceSpecs.mounts(task.spec())) {
+        String name =
+            String.valueOf(TaskTemplates.fill(mount, service, task.slot(), node).source());
+        if (volumes.contains(name)) {
+          throw used("task " + task.shortName(state.nodes()), name, node);
+        }
+      }
+    }
+    for (ServiceRecord service : state.services().values()) {
+      for (long number : service.homes().keySet()) {
+        MovedSlot other = new MovedSlot(state, service, number);
+        if (other.homeId().equals(source.id()) && !other.name().equals(slot.name())) {
+          requireCanFollow(other, source, volumes);
+        }
+      }
+    }
+  }
+
+  private void requireCanFollow(MovedSlot other, NodeRecord source, List<String> volumes) {
+    List<String> names =
+        other.sources().stream()
+            .map(one -> one.nameOn(other.service(), other.number(), source))
+            .toList();
+    if (Collections.disjoint(names, volumes)) {
+      return;
+    }
+    if (other.move() != null) {
+      throw refusal(other.name() + " is moving the same volume; finish or cancel that move first");
+    }
+    if (!volumes.containsAll(names)) {
+      throw refusal(
+          "%1$s mounts the same volume and other data on %2$s, and would go on using the old copy; first run `meshctl service move --no-copy %1$s %3$s`"
+              .formatted(other.name(), source.hostname(), target.hostname()));
+    }
+  }
+
+  /** Judges what the Engine of the source has. */
+  void requireAtSource(NodeRecord source, List<VolumeCalls.Found> volumes) {
+    for (VolumeCalls.Found found : volumes) {
+      if (!found.exists()) {
+        throw refusal(
+            "volume %s does not exist on %s; %s"
+                .formatted(found.name(), source.hostname(), noCopy()));
+      }
+      if (!found.copyable()) {
+        throw directory(found.name(), source);
+      }
+      for (String container : found.users()) {
+        // The slot's own task is about to stop.
+        if (slot.tasks().stream()
+            .noneMatch(task -> isUnfinished(task) && container.endsWith("." + task.id()))) {
+          throw used("container " + container, found.name(), source);
+        }
+      }
+    }
+  }
+
+  /** Judges what the Engine of the target has. */
+  void requireAtTarget(List<VolumeCalls.Found> volumes, String moveId) {
+    for (VolumeCalls.Found found : volumes) {
+      if (found.exists() && !moveId.equals(found.moveId())) {
+        throw refusal(
+            "%s has a volume %s already; if it is an old copy, remove it there with `%s`; %s"
+                .formatted(
+                    target.hostname(),
+                    found.name(),
+                    Moves.removal(List.of(found.name())),
+                    noCopy()));
+      }
+      if (!found.users().isEmpty()) {
+        throw used("container " + found.users().getFirst(), found.name(), target);
+      }
+    }
+  }
+
+  static boolean isUnfinished(TaskRecord task) {
+    return !task.nodeId().isEmpty() && !task.status().state().terminal();
+  }
+
+  private ApiException used(String user, String volume, NodeRecord node) {
+    return refusal(
+        "%s uses volume %s on %s: stop it first".formatted(user, volume, node.hostname()));
+  }
+
+  private ApiException directory(String name, NodeRecord source) {
+    return refusal(
+        "%s is a directory or a mount of %s, which meshd does not copy; %s"
+            .formatted(name, source.hostname(), byHand()));
+  }
+
+  private String byHand() {
+    return "scale the service to 0, copy its data yourself, and run " + noCopyCommand();
+  }
+
+  private String noCopy() {
+    return "to start it with whatever %s has, run %s".formatted(target.hostname(), noCopyCommand());
+  }
+
+  private String noCopyCommand() {
+    return "`meshctl service move --no-copy %s %s`".formatted(slot.name(), target.hostname());
+  }
+
+  ApiException refusal(String why) {
+    return new ApiException(
+        409, "cannot move %s to %s: %s".formatted(slot.name(), target.hostname(), why));
+  }
+}

@@ -1,0 +1,221 @@
+package io.meshd.daemon.rest.move;
+
+import io.meshd.api.Json;
+import io.meshd.api.Moves;
+import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ErrorText;
+import io.meshd.daemon.cluster.control.NodeCall;
+import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.cluster.control.StreamedResponse;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.format.Command;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The leader's part of a move. A client begins it, waits until the task has ended, and then has it
+ * finished, which copies the volumes. Only the state remembers a move, so each call can be repeated
+ * on any later leader.
+ */
+public record MoveRoutes(ClusterAccess cluster, Ids ids) {
+  /** Removing a large copy takes time, and a forwarded call must respond within 30 seconds. */
+  private static final Duration DISCARD_LIMIT = Duration.ofSeconds(20);
+
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+  public void addTo(Routes routes) {
+    cluster.add(routes, "POST", Paths.SLOT + "move", this::begin);
+    cluster.add(routes, "POST", Paths.SLOT + "finish-move", this::finish);
+    cluster.add(routes, "POST", Paths.SLOT + "cancel-move", this::cancel);
+  }
+
+  private void begin(Exchange exchange, Proposer proposer) throws InterruptedException {
+    Moves.Request request = exchange.json(Moves.Request.class);
+    if (request.node() == null) {
+      throw new ApiException(400, "the field Node is required");
+    }
+    boolean copy = !Boolean.TRUE.equals(request.noCopy());
+    MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
+    NodeRecord target = MovedSlot.target(slot.state(), request.node());
+    MoveChecks checks = new MoveChecks(slot, target);
+    SlotMove move = slot.move();
+    if (move != null) {
+      boolean same = move.to().equals(target.id()) && move.phase() != SlotMove.Phase.CANCELLED;
+      if (move.phase() == SlotMove.Phase.COPYING && !(same && copy)) {
+        throw checks.refusal(
+            "its move to %2$s is unfinished; run `meshctl service move %1$s %2$s` or `meshctl service move --cancel %1$s`"
+                .formatted(slot.name(), slot.hostname(move.to())));
+      } else if (!same) {
+        throw checks.refusal("its last move is just ending; try again");
+      }
+    } else if (copy && slot.homeId().equals(target.id())) {
+      // As after a command that was killed while it waited for the new task.
+      move = newMove(slot, target, List.of());
+    } else {
+      checks.requireMovable(Instant.parse(cluster.now()));
+      move = newMove(slot, target, copy ? checks.volumes(checks.source()) : List.of());
+      if (copy) {
+        checkVolumes(checks, move);
+      }
+      ClusterAccess.propose(
+          proposer, new Command.BeginMove(cluster.now(), slot.service().id(), slot.number(), move));
+    }
+    exchange.respond(200, slot.describe(move, null));
+  }
+
+  private SlotMove newMove(MovedSlot slot, NodeRecord target, List<String> volumes) {
+    SlotMove.Phase phase = volumes.isEmpty() ? SlotMove.Phase.DONE : SlotMove.Phase.COPYING;
+    return new SlotMove(ids.next(), slot.homeId(), target.id(), volumes, phase, cluster.now());
+  }
+
+  private void checkVolumes(MoveChecks checks, SlotMove move) throws InterruptedException {
+    NodeRecord source = checks.source();
+    if (!source.id().equals(move.from()) || !move.volumes().containsAll(checks.volumes(source))) {
+      throw checks.refusal("its volumes have changed since the move began");
+    }
+    checks.requireUnshared(source, move.volumes());
+    checks.requireAtSource(source, inspect(checks, source, move));
+    checks.requireAtTarget(inspect(checks, checks.target(), move), move.id());
+  }
+
+  private List<VolumeCalls.Found> inspect(MoveChecks checks, NodeRecord node, SlotMove move)
+      throws InterruptedException {
+    try {
+      return List.of(
+          ask(VolumeCalls.INSPECT, node, move, NodeReader.LIMIT, VolumeCalls.Found[].class));
+    } catch (IOException e) {
+      throw checks.refusal(
+          "cannot inspect the volumes of %s: %s".formatted(node.hostname(), e.getMessage()));
+    }
+  }
+
+  private <T> T ask(
+      NodeCall<VolumeCalls.Request> call,
+      NodeRecord node,
+      SlotMove move,
+      Duration limit,
+      Class<T> type)
+      throws IOException, InterruptedException {
+    try (InputStream answer = call.open(cluster.nodes(), node, request(move), limit)) {
+      return Json.MAPPER.readValue(answer.readNBytes(MAX_RESPONSE_BYTES), type);
+    }
+  }
+
+  private VolumeCalls.Request request(SlotMove move) {
+    return new VolumeCalls.Request(move.id(), move.volumes(), cluster.control().state().version());
+  }
+
+  /** Responds with {@link Moves.Report}s. The copy ends if the client disconnects. */
+  private void finish(Exchange exchange, Proposer proposer)
+      throws IOException, InterruptedException {
+    MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
+    SlotMove move = unfinished(slot);
+    if (!move.id().equals(exchange.query("move"))) {
+      throw new ApiException(409, slot.name() + " has another move now");
+    }
+    NodeRecord target = checkStopped(slot, move, slot);
+    try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {
+      Moves.Report last;
+      try {
+        last = copy(proposer, target, move, out);
+        if (last.step() == Moves.Step.DONE) {
+          // Again, because a container may have started during the copy.
+          MovedSlot now =
+              MovedSlot.find(proposer.state(), slot.service().id() + "." + slot.number());
+          checkStopped(now, move, slot);
+          end(proposer, now, move, false);
+        }
+      } catch (ApiException e) {
+        last = Moves.Report.failed(e.text());
+      }
+      ReportLines.write(out, last);
+    }
+  }
+
+  /** Checks that nothing can write to the volumes, and returns the target. */
+  private NodeRecord checkStopped(MovedSlot slot, SlotMove move, MovedSlot before)
+      throws InterruptedException {
+    NodeRecord target = slot.state().nodes().get(move.to());
+    if (target == null || !unfinished(slot).id().equals(move.id())) {
+      throw new ApiException(409, "the target was removed, or the move was cancelled");
+    }
+    MoveChecks checks = new MoveChecks(slot, target);
+    for (TaskRecord task : slot.tasks()) {
+      if (task.nodeId().equals(move.from())
+          && (MoveChecks.isUnfinished(task) || !before.state().tasks().containsKey(task.id()))) {
+        throw checks.refusal("its task on " + slot.hostname(move.from()) + " has not stopped yet");
+      }
+    }
+    checkVolumes(checks, move);
+    return target;
+  }
+
+  /** Has the target copy the volumes, passes its progress on, and returns its last report. */
+  private Moves.Report copy(Proposer proposer, NodeRecord target, SlotMove move, OutputStream out)
+      throws InterruptedException {
+    AtomicReference<Moves.Report> last =
+        new AtomicReference<>(Moves.Report.failed(target.hostname() + " is down"));
+    try {
+      new StreamedResponse(cluster.nodes(), proposer)
+          .read(
+              target,
+              VolumeCalls.RECEIVE,
+              request(move),
+              in -> last.set(ReportLines.relay(in, out)));
+      return last.get();
+    } catch (IOException e) {
+      return Moves.Report.failed(
+          "the copy to %s was interrupted: %s".formatted(target.hostname(), ErrorText.of(e)));
+    }
+  }
+
+  /** Discards the copy only when no other call can finish the move any more. */
+  private void cancel(Exchange exchange, Proposer proposer) throws InterruptedException {
+    MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
+    SlotMove move = unfinished(slot);
+    end(proposer, slot, move, true);
+    NodeRecord target = slot.state().nodes().get(move.to());
+    List<String> left = move.volumes();
+    String why = "it is not ready";
+    try {
+      if (target != null && target.responds()) {
+        left = List.of(ask(VolumeCalls.DISCARD, target, move, DISCARD_LIMIT, String[].class));
+        why = "meshd removes no volume of a plugin";
+      }
+    } catch (IOException e) {
+      why = e.getMessage();
+    }
+    String warning =
+        "a partial copy may remain on %s (%s); remove it there with `%s`"
+            .formatted(slot.hostname(move.to()), why, Moves.removal(left));
+    exchange.respond(
+        200, slot.describe(move.in(SlotMove.Phase.CANCELLED), left.isEmpty() ? null : warning));
+  }
+
+  private static SlotMove unfinished(MovedSlot slot) {
+    SlotMove move = slot.move();
+    if (move == null || move.phase() != SlotMove.Phase.COPYING) {
+      throw new ApiException(409, slot.name() + " has no unfinished move");
+    }
+    return move;
+  }
+
+  private void end(Proposer proposer, MovedSlot slot, SlotMove move, boolean cancel) {
+    ClusterAccess.propose(
+        proposer,
+        new Command.EndMove(cluster.now(), slot.service().id(), slot.number(), move.id(), cancel));
+  }
+}

@@ -1,0 +1,172 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.daemon.state.NodeRecord;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What {@code service move} decides and waits for. {@code ServiceMoveTest} copies real volumes. */
+class MoveRulesTest extends MeshctlOnSimulation {
+  private static final String ROWS = "--mount src=rows,dst=/rows";
+
+  /** How the target's copy ends. */
+  private volatile String lastReport = "{\"Step\":\"DONE\"}";
+
+  private volatile boolean sourceHasVolume = true;
+
+  /** Only host2 has the volume. */
+  @Override
+  protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
+    String response;
+    if (path.contains("/volumes/receive?")) {
+      response = lastReport + "\n";
+    } else if (path.contains("/volumes/discard?")) {
+      response = "[]";
+    } else if (path.contains("/volumes?")) {
+      response =
+          "[{\"name\":\"rows\",\"exists\":%b,\"copyable\":true,\"users\":[]}]"
+              .formatted(sourceHasVolume && node.id().equals("n2"));
+    } else {
+      return super.fromNode(node, path, limit);
+    }
+    return new ByteArrayInputStream(response.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private void givenOnHost2(String name, String flags) {
+    meshctl("node update --availability pause host1");
+    meshctl("node update --availability pause host3");
+    givenService(name, flags, "v1");
+    meshctl("node update --availability active host1");
+    meshctl("node update --availability active host3");
+  }
+
+  private void givenUnfinishedMove() {
+    givenOnHost2("db", ROWS);
+    lastReport = "{\"Step\":\"FAILED\",\"Error\":\"no space left on device\"}";
+    run("service move db host3").assertFails("no space left", "move --cancel db.1");
+    lastReport = "{\"Step\":\"DONE\"}";
+  }
+
+  private void assertRefused(String arguments, String... texts) {
+    List<String> before = running("db");
+    run("service move " + arguments).assertFails(texts);
+    pass(10);
+    assertEquals(before, running("db"));
+  }
+
+  @Test
+  void movesTheSlotAndNamesTheOldCopy() {
+    givenOnHost2("db", ROWS);
+    run("service move db host3").assertPrints("running on host3", "old copy stays on host2");
+    assertEquals("0/0/1", spread("db"));
+    run("service move db.1 host3").assertPrints("db.1 is on host3 already");
+  }
+
+  @Test
+  void failsIfTheNewTaskFails() {
+    givenOnHost2("db", ROWS);
+    scriptNewTasks("run=2s exit=3");
+    run("service move db host3").assertFails("does not run on host3", "old copy stays on host2");
+  }
+
+  @Test
+  void unfinishedMoveRunsNothingUntilItIsRepeated() {
+    givenUnfinishedMove();
+    pass(600);
+    assertEquals("0/0/0", spread("db"));
+    assertRefused("db host1", "its move to host3 is unfinished");
+    assertRefused("--no-copy db host3", "its move to host3 is unfinished");
+    meshctl("service move db host3");
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void cancelRestartsTheTaskAndWarnsOfALostTarget() {
+    givenUnfinishedMove();
+    loseNode(3);
+    MeshctlResult result = run("service move --cancel db");
+    result.assertPrints("db.1 stays on host2");
+    assertTrue(result.err().contains("a partial copy may remain on host3"), result.err());
+    assertEquals("0/1/0", spread("db"));
+    assertRefused("--cancel db", "no unfinished move");
+  }
+
+  @Test
+  void refusesATargetThatCannotRunTheTask() {
+    givenOnHost2("db", ROWS + " --constraint node.hostname!=host1");
+    assertRefused("db host1", "scheduling constraints not satisfied");
+    assertRefused("--no-copy db host1", "scheduling constraints not satisfied");
+    meshctl("node update --availability pause host3");
+    assertRefused("db host3", "host3 is paused");
+    loseNode(3);
+    assertRefused("db host3", "host3 is not ready");
+  }
+
+  @Test
+  void refusesOldNodesAndAMissingVolume() {
+    givenOnHost2("db", ROWS);
+    sourceHasVolume = false;
+    assertRefused("db host3", "volume rows does not exist on host2");
+    describeNode(3, "meshd.log-format", "16");
+    assertRefused("db host3", "meshd on host3 is too old");
+  }
+
+  @Test
+  void refusesWhatItCannotCopy() {
+    givenOnHost2("db", ROWS + " --mount type=bind,src=/srv/db,dst=/files");
+    assertRefused("db host3", "/srv/db is a directory", "--no-copy db.1 host3");
+    givenOnHost2("named", "--mount src=rows-{{.Node.Hostname}},dst=/rows");
+    assertRefused("named host3", "would be named rows-host3");
+    givenOnHost2("project", "--label meshd.compose.node=n2 --mount src=other,dst=/rows");
+    assertRefused("project host3", "Compose project");
+    givenOnHost2("web", "--replicas 2");
+    assertRefused("web host3", "name one, such as web.1");
+    assertRefused("web.3 host3", "no such slot");
+    assertRefused("--no-copy web.2 host3", "no data of its own");
+    givenService("agent", "--mode global " + ROWS, "v1");
+    assertRefused("agent host3", "is global");
+    givenOnHost2("job", "--mode replicated-job --mount src=results,dst=/results");
+    assertRefused("job.0 host3", "the job's task is running");
+  }
+
+  @Test
+  void refusesAVolumeThatAnotherServiceWouldMiss() {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("backup", ROWS + " --mount src=dumps,dst=/dumps");
+    assertRefused("db host3", "task backup.1 uses volume rows on host2");
+    meshctl("service scale backup=0");
+    assertRefused("db host3", "move --no-copy backup.1 host3");
+    meshctl("service move --no-copy backup.1 host3");
+    meshctl("service move db host3");
+  }
+
+  @Test
+  void noCopyFreesOneSlotOfALostNode() {
+    givenOnHost2("db", "--replicas 2 --mount src=rows{{.Task.Slot}},dst=/rows");
+    loseNode(2);
+    pass(60);
+    assertRefused("db.2 host3", "its data is on host2", "--no-copy db.2 host3");
+    MeshctlResult result = run("service move --no-copy db.2 host3");
+    result.assertPrints("running on host3");
+    result.assertTookSeconds(5, 30);
+    meshctl("node rm --force host2");
+    run("service move --no-copy db.1 host1").assertPrints("running on host1");
+  }
+
+  @Test
+  void noCopyPlacesASlotBeforeItsFirstTaskAndAcceptsItsHome() {
+    givenService("db", "--replicas 0 " + ROWS, "v1");
+    meshctl("service move --no-copy db host3");
+    meshctl("service scale db=1");
+    assertEquals("0/0/1", spread("db"));
+    meshctl("service move --no-copy db host3");
+    assertEquals("0/0/1", spread("db"));
+  }
+}
