@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Moves;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
@@ -94,6 +95,11 @@ final class SlotWatch {
     String where = " on " + now.node.description().hostname();
     Tasks.Task next = onNode(now).stream().filter(SlotWatch::isWanted).findAny().orElse(null);
     requireNoFailure(now, where);
+    if (next == null && !now.node.spec().is(Availability.ACTIVE)) {
+      throw new Failure(
+          "%s waits, because node %s is drained or paused"
+              .formatted(move.name(), now.node.description().hostname()));
+    }
     boolean runs =
         next != null && next.runsWell() && !Tasks.OPENING.equals(next.status().message());
     progress.show(move.name(), (runs ? "running" : "starting") + where);

@@ -3,13 +3,16 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.format.Command;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** What {@code service move} decides and waits for. {@code ServiceMoveTest} copies real volumes. */
@@ -145,6 +148,33 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "move --no-copy backup.1 host3");
     meshctl("service move --no-copy backup.1 host3");
     meshctl("service move db host3");
+  }
+
+  @Test
+  void idleSlotIsSentToTheMoveThatCopiesItsVolume() {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("backup", ROWS + " --mount src=dumps,dst=/dumps");
+    givenOnHost2("reader", ROWS + ",readonly");
+    meshctl("service scale backup=0 db=0");
+    assertRefused("reader host3", "writes to a volume that it reads");
+    meshctl("service scale reader=0");
+    assertRefused("db host3", "`meshctl service move backup.1 host3` moves both");
+  }
+
+  @Test
+  void hostnameMeansTheNodeThatHasJoinedAgain() {
+    givenOnHost2("db", ROWS);
+    NodeRecord old = Objects.requireNonNull(machine.state().nodes().get("n2"));
+    String at = simulation.at();
+    machine.done(
+        new Command.SetNodeStatus(at, "n2", NodeRecord.NodeState.DOWN, NodeCondition.LEFT.text()));
+    machine.done(
+        new Command.UpsertNode(
+            at, "n4", old.spec(), old.description(), old.vtep(), old.controlAddress()));
+    returnNode(4);
+    pass(60);
+    meshctl("service move --no-copy db host2");
+    assertEquals("n4", Objects.requireNonNull(machine.service("db").homes().get(1L)).nodeId());
   }
 
   @Test

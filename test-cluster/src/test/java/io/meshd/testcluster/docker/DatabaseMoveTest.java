@@ -26,7 +26,8 @@ class DatabaseMoveTest {
 
   @Test
   void databaseArrivesUnchangedAfterEachInterruption() throws InterruptedException {
-    try (Cluster cluster = Cluster.up(getClass(), "--docker")) {
+    // Other tests' daemons lack the optimizing compiler, and so encrypt ten times slower.
+    try (Cluster cluster = Cluster.up(getClass(), "--docker", "--env", "MESHD_OPTS=-Xms96m")) {
       MovedVolumes moves = new MovedVolumes(cluster);
       new RecipeImages(cluster).loadShop();
       cluster.sh("n1", "echo secret | meshctl secret create password -");

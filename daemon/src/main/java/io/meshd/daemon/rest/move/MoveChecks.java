@@ -134,22 +134,34 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
     }
   }
 
+  /** The leader takes an idle slot along only if it has nothing but the moved slot's own data. */
   private void requireCanFollow(MovedSlot other, NodeRecord source, List<String> volumes) {
-    List<String> names =
-        other.sources().stream()
-            .map(one -> one.nameOn(other.service(), other.number(), source))
-            .toList();
+    List<String> names = other.names(other.sources(), source);
+    List<String> own = slot.names(slot.ownSources(), source);
+    List<String> others = other.names(other.ownSources(), source);
     if (Collections.disjoint(names, volumes)) {
       return;
     }
     if (other.move() != null) {
       throw refusal(other.name() + " is moving the same volume; finish or cancel that move first");
     }
-    if (!volumes.containsAll(names)) {
-      throw refusal(
-          "%1$s mounts the same volume and other data on %2$s, and would go on using the old copy; first run `meshctl service move --no-copy %1$s %3$s`"
-              .formatted(other.name(), source.hostname(), target.hostname()));
+    if (own.containsAll(names)
+        || (Collections.disjoint(names, own) && Collections.disjoint(others, volumes))) {
+      return;
     }
+    // The other slot would take this one along, which must not happen without a copy.
+    if (others.containsAll(slot.names(slot.sources(), source))
+        && slot.tasks().stream().noneMatch(TaskRecord::reachable)) {
+      throw refusal(
+          "its volumes belong to %1$s; `meshctl service move %1$s %2$s` moves both"
+              .formatted(other.name(), target.hostname()));
+    }
+    throw refusal(
+        Collections.disjoint(names, own)
+            ? "%s writes to a volume that it reads, so a copy would become outdated; scale this service to 0, and move %1$s"
+                .formatted(other.name())
+            : "%1$s mounts the same volume and other data on %2$s, and would go on using the old copy; first run `meshctl service move --no-copy %1$s %3$s`"
+                .formatted(other.name(), source.hostname(), target.hostname()));
   }
 
   /** Judges what the Engine of the source has. */

@@ -11,9 +11,9 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.SlotSource;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -90,6 +90,16 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
     return SlotSource.of(service, home());
   }
 
+  /** The sources that the slot writes and that hold it. */
+  List<SlotSource> ownSources() {
+    VolumeHome home = home();
+    return home == null ? List.of() : SlotHold.ownSources(state, service, home);
+  }
+
+  List<String> names(List<SlotSource> sources, NodeRecord node) {
+    return sources.stream().map(source -> source.nameOn(service, number, node)).toList();
+  }
+
   boolean has(TaskRecord task) {
     return task.serviceId().equals(service.id()) && task.slot() == number;
   }
@@ -101,12 +111,8 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
   /** Also names a node that has been removed. */
   String hostname(String nodeId) {
     VolumeHome home = home();
-    Map<String, NodeRecord> nodes = state.nodes();
-    return !nodes.containsKey(nodeId)
-            && home != null
-            && home.hostname() != null
-            && nodeId.equals(home.nodeId())
-        ? home.hostname()
+    return home != null && nodeId.equals(home.nodeId())
+        ? home.hostname(state)
         : state.hostname(nodeId);
   }
 
