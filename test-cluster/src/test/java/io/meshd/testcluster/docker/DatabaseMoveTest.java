@@ -85,13 +85,9 @@ class DatabaseMoveTest {
   }
 
   private static CommandResult sql(Cluster cluster, String node, String statements) {
-    String psql = "docker run --rm --network container:$(docker ps -q -f volume=rows) shop-app %s";
+    String psql = "docker run --rm --network container:$(docker ps -q -f volume=rows) shop-app ";
     String program = cluster.script("lib/conda-unpack", "postgresql=17").orFail() + "/bin/psql";
     return cluster.run(
-        node,
-        "sh",
-        "-c",
-        psql.formatted(program) + " -qAt -h 127.0.0.1 -U postgres -c \"$0\"",
-        statements);
+        node, "sh", "-c", psql + program + " -qAt -h 127.0.0.1 -U postgres -c \"$0\"", statements);
   }
 }

@@ -18,8 +18,8 @@ record MovedVolumes(Cluster cluster) {
 
   /** Creates a service whose first task runs on that node, without a constraint. */
   void createOn(String node, String name, String flagsAndImage) {
-    String create = "service create -d --no-resolve-image --update-monitor 1s --name %s %s";
-    meshctl(create.formatted(name, "--replicas 0 " + flagsAndImage)).orFail();
+    String create = "service create -d --no-resolve-image --update-monitor 1s --replicas 0 --name ";
+    meshctl(create + name + " " + flagsAndImage).orFail();
     meshctl("service move --no-copy " + name + " " + node).orFail();
     meshctl("service scale -d " + name + "=1").orFail();
     await().untilAsserted(() -> meshctl("exec " + name + " true").orFail());

@@ -163,12 +163,14 @@ class ServiceMoveTest {
 
   /** The status with which n2 responds to a node that asks for a volume. */
   private String fetch(String node, String moveId, String volume) {
-    String json = "{\"moveId\":\"%s\",\"volumes\":[\"%s\"],\"version\":%s}";
     String version =
         cluster.sh(
             "n1",
             "curl -fsS --unix-socket /run/meshd/meshd.sock http://meshd/mesh/v1/state | jq .Version");
-    byte[] request = json.formatted(moveId, volume, version).getBytes(StandardCharsets.UTF_8);
+    byte[] request =
+        "{\"moveId\":\"%s\",\"volumes\":[\"%s\"],\"version\":%s}"
+            .formatted(moveId, volume, version)
+            .getBytes(StandardCharsets.UTF_8);
     return cluster.sh(
         node,
         "curl -sk -o /dev/null -w '%%{http_code}' --cert /var/lib/meshd/node.pem 'https://%s:2377/mesh/v1/local/volumes/send?ask=%s'"

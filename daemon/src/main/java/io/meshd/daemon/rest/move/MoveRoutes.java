@@ -23,6 +23,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -175,7 +176,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
               VolumeCalls.RECEIVE,
               request(move),
               in -> last.set(ReportLines.relay(in, out)));
-      return last.get();
+      return Objects.requireNonNull(last.get());
     } catch (IOException e) {
       return Moves.Report.failed(
           "the copy to %s was interrupted: %s".formatted(target.hostname(), ErrorText.of(e)));

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -118,9 +119,9 @@ public final class VolumeRoutes {
       try {
         while (!copy.join(REPORT_INTERVAL)) {
           var _ = source(move);
-          ReportLines.write(out, report.get());
+          ReportLines.write(out, Objects.requireNonNull(report.get()));
         }
-        ReportLines.write(out, report.get());
+        ReportLines.write(out, Objects.requireNonNull(report.get()));
       } catch (ApiException e) {
         ReportLines.write(out, Moves.Report.failed(e.text()));
       }
