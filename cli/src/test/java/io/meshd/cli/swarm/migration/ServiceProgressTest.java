@@ -73,8 +73,7 @@ final class ServiceProgressTest {
             "scaled to 0 replicas because its restart condition is none, and the file does"
                 + " not record whether its tasks had finished; to start it: meshctl service scale"
                 + " seed=1",
-            "seed.1 waits because the node with its data is not known; to start it with what a"
-                + " node has: meshctl service move --no-copy seed.1 NODE"),
+            "keeps seed.1 on n1 with its data"),
         seed.notes());
   }
 
