@@ -182,6 +182,8 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     pass(2);
     assertNotEquals("", node("db"));
     assertFalse(findings().contains("db"), findings());
+    meshctl("service move --no-copy db " + node("db").replace("n", "host"));
+    assertTrue(findings().contains("service db is held"), findings());
   }
 
   @Test
@@ -445,6 +447,16 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     assertEquals(List.of("n3", "n3"), List.of(node("db"), node("backup")));
     assertEquals(Map.of(), machine.service("db").moves());
     assertFalse(findings().contains("still on"), findings());
+  }
+
+  @Test
+  void jobThatMovesWithoutACopyTakesNoDatabaseAlong() {
+    givenDatabase(VOLUME);
+    givenService("migrate", JOB + VOLUME, "exit=0");
+    change("db", "--replicas 0");
+    meshctl("service move --no-copy migrate host3");
+    change("db", "--replicas 1");
+    assertEquals(HOME, spread("db"));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.SlotHold;
@@ -35,7 +36,10 @@ final class Companions {
             .map(source -> source.nameOn(service, slot, from))
             .collect(Collectors.toSet());
     NodeRecord to = next.node(state);
-    if (volumes.isEmpty() || to == null) {
+    SlotMove move = service.moves().get(slot);
+    // A job only uses the volumes of others, so its choice of a node says nothing about their data.
+    boolean leads = service.jobStatus() == null || (move != null && !move.volumes().isEmpty());
+    if (volumes.isEmpty() || to == null || !leads) {
       return List.of();
     }
     List<Command> commands = new ArrayList<>();

@@ -30,7 +30,8 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
             "meshd on %s is too old: upgrade all managers first".formatted(node.hostname()));
       }
     }
-    if (slot.sources().isEmpty()) {
+    // A move to the present node makes it examine a directory anew that was once shared.
+    if (slot.sources().isEmpty() && !slot.homeId().equals(target.id())) {
       throw refusal("it has no data of its own on a node; use a constraint to place it");
     }
     if (ServiceSpecs.job(slot.service().spec())
