@@ -33,15 +33,19 @@ class NodeDataTest {
     meshctl("node update --availability active n1");
   }
 
+  private String volumeWait() {
+    String swarm = "curl -fsS --unix-socket /run/meshd/meshd.sock http://meshd/swarm";
+    return cluster.sh("n1", swarm + " | jq .Spec.VolumeWait").strip();
+  }
+
   @Test
-  void newClusterWaitsFiveMinutesForALostNode() {
-    assertEquals(
-        "300000000000",
-        cluster
-            .sh(
-                "n1",
-                "curl -fsS --unix-socket /run/meshd/meshd.sock http://meshd/swarm | jq .Spec.VolumeWait")
-            .strip());
+  void volumeWaitHasNoLimitUnlessOneIsSet() {
+    assertEquals("null", volumeWait());
+    meshctl("swarm update --volume-wait 0");
+    cluster.sh("n1", "docker swarm update --task-history-limit 4");
+    assertEquals("0", volumeWait());
+    meshctl("swarm update --volume-wait unlimited");
+    assertEquals("null", volumeWait());
   }
 
   @Test
@@ -49,15 +53,15 @@ class NodeDataTest {
     cluster
         .engine("n2", "volume", "create", "-o", "type=tmpfs", "-o", "device=tmpfs", "memory")
         .orFail();
-    cluster.sh("n2", "mkdir /run/files; touch /run/file");
+    cluster.sh("n2", "mkdir /var/lib/files; touch /run/file");
     createOnWorker(
         "mixed",
-        "--mount src=memory,dst=/a --mount type=bind,src=/run/file,dst=/b --mount type=bind,src=/run/files,dst=/c --mount src=plain,dst=/d");
+        "--mount src=memory,dst=/a --mount type=bind,src=/run/file,dst=/b --mount type=bind,src=/var/lib/files,dst=/c --mount src=plain,dst=/d");
     await()
         .untilAsserted(
             () ->
                 assertEquals(
-                    "[\"/run/files\",\"plain\"]",
+                    "[\"/var/lib/files\",\"plain\"]",
                     cluster
                         .sh("n1", "meshctl service inspect mixed | jq -c '.[0].LocalVolumes.Names'")
                         .strip()));

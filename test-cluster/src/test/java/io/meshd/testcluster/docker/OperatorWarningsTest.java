@@ -3,13 +3,11 @@ package io.meshd.testcluster.docker;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.Scenario;
-import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +25,6 @@ import org.junit.jupiter.api.Test;
 @Scenario
 class OperatorWarningsTest {
   private final Cluster cluster = Cluster.shared(OperatorWarningsTest.class);
-  private final ServiceCommands services = new ServiceCommands(cluster);
 
   @AfterAll
   void down() {
@@ -45,7 +42,7 @@ class OperatorWarningsTest {
 
   @Test
   @Order(1)
-  void taskKeepsItsDataUntilADrainIsConfirmed() {
+  void taskKeepsItsDataThroughAnUpdateAndAConfirmedDrain() {
     String create =
         "service create -d --no-resolve-image --stop-signal KILL --constraint node.hostname==n2 --name ";
     meshctl(create + "store --update-monitor 1s --mount src=warned,dst=/rows busybox sleep 100000");
@@ -56,23 +53,19 @@ class OperatorWarningsTest {
 
     CommandResult declined = onTerminal("n", "node drain n2");
     assertTrue(
-        declined.exitCode() == 1 && declined.out().contains("volume warned on n2"),
+        declined.exitCode() == 1 && declined.out().contains("store.1 will stop and wait for n2"),
         declined.toString());
     assertEquals("active", meshctl("node inspect -f {{.Spec.Availability}} n2"));
 
     onTerminal("y", "node drain n2").orFail();
-    assertNotEquals("n2", services.awaitTask("store").node());
-    meshctl("node update --availability active n2");
     await()
-        .untilAsserted(
-            () ->
-                cluster.sh(
-                    "n1",
-                    "grep 'store.1 has moved.*still on n2' '"
-                        + cluster.state()
-                        + "'/n?/meshd.log"));
-    String doctor = cluster.meshctl("n1", "doctor").out();
-    assertTrue(doctor.contains("store.1 has moved"), doctor);
+        .until(
+            () -> cluster.meshctl("n1", "doctor").out(),
+            doctor -> doctor.contains("store.1 is waiting for node n2"));
+    String metrics = cluster.sh("client", "curl -fs 'http://10.99.0.[1-3]:9323/metrics'");
+    assertTrue(metrics.contains("waiting_for_data{data_node=\"n2\",service=\"store\"} 1"), metrics);
+    meshctl("node update --availability active n2");
+    await().untilAsserted(() -> assertEquals("one", meshctl("exec store ls /rows")));
     meshctl("service rm store load");
     for (String node : List.of("n1", "n2", "n3")) {
       await().untilAsserted(() -> cluster.engine(node, "volume", "rm", "-f", "warned").orFail());
