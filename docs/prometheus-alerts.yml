@@ -84,12 +84,12 @@ groups:
           summary: "Tasks of service {{ $labels.service }} keep failing soon after their start"
           description: "See `meshctl service logs` and `meshctl service ps --no-trunc`."
       - alert: MeshdSlotWaitsForData
-        expr: max by (service, slot, data_node) (meshd_cluster_slot_waiting_for_data) == 1
+        expr: max by (service, data_node) (meshd_cluster_service_replicas_waiting_for_data) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.service }}.{{ $labels.slot }} waits for node {{ $labels.data_node }}, which has its data"
-          description: "Make that node ready and active, or run `meshctl service move {{ $labels.service }}.{{ $labels.slot }} NODE`; if the node is lost for good, add `--no-copy`."
+          summary: "Service {{ $labels.service }} waits for node {{ $labels.data_node }}, which has its data"
+          description: "Make that node ready and active, or run `meshctl service move {{ $labels.service }} NODE`; if the node is lost for good, add `--no-copy`. `meshctl doctor` names the slots."
       - alert: MeshdUpdatePaused
         expr: max by (service) (meshd_cluster_service_update_paused) == 1
         for: 1m

@@ -29,9 +29,9 @@ import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -217,23 +217,23 @@ final class NodeCollector implements MultiCollector {
           services,
           labels,
           each -> each.blockedUpdate() == null ? 0 : 1);
-      List<Labels> waiting = new ArrayList<>();
+      Map<Labels, Integer> waiting = new LinkedHashMap<>();
       for (ServiceCondition each : services) {
+        Labels service = labels.apply(each);
         for (WaitingSlot slot : each.waiting()) {
-          waiting.add(
-              Labels.of(
-                  "service", each.service().name(),
-                  "slot", Long.toString(slot.slot()),
-                  "data_node", String.join(",", slot.nodes())));
+          waiting.merge(service.add("data_node", String.join(",", slot.nodes())), 1, Integer::sum);
+        }
+        if (each.waiting().isEmpty()) {
+          waiting.put(service.add("data_node", ""), 0);
         }
       }
       gauges(
-          "meshd_cluster_slot_waiting_for_data",
-          "1 for each slot whose task waits for the node with its data, which data_node names."
+          "meshd_cluster_service_replicas_waiting_for_data",
+          "Replicas of a service that wait for the node with their data, which data_node names."
               + LEADER_ONLY,
-          waiting.stream().distinct().toList(),
-          Function.identity(),
-          _ -> 1);
+          waiting.entrySet(),
+          Map.Entry::getKey,
+          Map.Entry::getValue);
     }
 
     private void networks(List<AddressUsage.Capacity> networks) {

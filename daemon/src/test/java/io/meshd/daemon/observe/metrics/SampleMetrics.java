@@ -2,13 +2,10 @@ package io.meshd.daemon.observe.metrics;
 
 import io.meshd.api.Json;
 import io.meshd.api.Mesh;
-import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.CommitTimes;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.TestCluster;
-import io.meshd.daemon.state.VolumeHome;
-import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMtu;
@@ -52,17 +49,6 @@ public final class SampleMetrics {
     TestCluster cluster = TestCluster.of(2);
     cluster.done(TestCluster.createNetwork("net", "net"));
     cluster.done(TestCluster.createService("s", TestCluster.spec("web", 1)));
-    Services.ServiceSpec db =
-        Json.MAPPER.readValue(
-            """
-            {"Name": "db", "TaskTemplate": {"ContainerSpec": {"Image": "image",
-              "Mounts": [{"Type": "volume", "Source": "rows", "Target": "/rows"}]}}}
-            """,
-            Services.ServiceSpec.class);
-    cluster.done(
-        new Command.CreateService(
-            TestCluster.AT, "db", db, null, Map.of(1L, VolumeHome.on("", "host3"))));
-    cluster.tasks("db", "", "waiting");
     PortStatus.Usage usage = new PortStatus.Usage(0, 0, 0, 0);
     IpAddress vtep =
         IpAddress.parse(Objects.requireNonNull(cluster.state().nodes().get("n2")).vtep());
