@@ -139,21 +139,15 @@ final class RollingUpdate {
   }
 
   /**
-   * Whether the pause was for unhealthy tasks, which have all become healthy since, or for slots
-   * that a move has taken to a suitable node.
+   * Whether every slot now runs the update's first task, although the update was paused: unhealthy
+   * tasks have become healthy, or a move has taken a held slot to a suitable node.
    */
   private boolean hasRecovered(Collection<Slot> slots) {
-    boolean unfit = HomeFit.causeIn(service.updateStatus()) != null;
     return slots.stream().noneMatch(this::needsUpdate)
         && !slots.isEmpty()
         && slots.stream()
             .map(updated::first)
-            .allMatch(
-                first ->
-                    first != null
-                        && (unfit
-                            ? first.status().runsWell()
-                            : first.status().reports(TaskHealth.HEALTHY)));
+            .allMatch(first -> first != null && first.status().runsWell());
   }
 
   /** Says why the update waits, or takes back a reason that no longer holds. */
