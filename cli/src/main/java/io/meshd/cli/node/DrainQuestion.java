@@ -38,7 +38,9 @@ record DrainQuestion(Session session) {
               .map(ServiceVolumes.Held::slot)
               .toList();
       for (long slot : held) {
-        if (tasks.stream().anyMatch(task -> Objects.equals(task.slot(), slot))) {
+        if (tasks.stream()
+            .anyMatch(
+                task -> Objects.equals(task.slot(), slot) && node.id().equals(task.nodeId()))) {
           String name = service.spec().name() + "." + slot;
           lines.add(
               "%s will stop and wait for %s, which has its %s%s"
@@ -47,6 +49,7 @@ record DrainQuestion(Session session) {
                       hostname,
                       volumes.text(slot),
                       volumes.movable()
+                              && volumes.names().stream().noneMatch(one -> one.startsWith("/"))
                           ? "; to run it elsewhere, use `meshctl service move " + name + " NODE`"
                           : ""));
         }

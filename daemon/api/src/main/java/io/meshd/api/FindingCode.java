@@ -64,6 +64,7 @@ public enum FindingCode implements ApiEnum {
   COMPOSE_UNCONVERTED("A Compose project has Swarm's life cycle, in which it can lose data"),
   VOLUME_TWO_WRITERS("The old and the new task of an update can write to one volume"),
   VOLUME_UNPINNED("A service with a local volume can move to another node"),
+  VOLUME_READER_APART("A task reads a volume that is written on another node"),
   VOLUME_LEFT_BEHIND("A task has moved away from its local volume within the last week"),
   SUPERSEDED_VERSION("A service uses a secret or config that has been replaced"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),

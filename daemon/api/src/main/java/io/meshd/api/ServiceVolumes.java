@@ -52,7 +52,7 @@ public record ServiceVolumes(
   /** The same for the names of any volumes and directories. */
   public static String text(List<String> names) {
     if (names.stream().anyMatch(name -> name.startsWith("/"))) {
-      return "mounts of " + String.join(", ", names);
+      return (names.size() == 1 ? "directory " : "data in ") + String.join(", ", names);
     }
     return (names.size() == 1 ? "local volume " : "local volumes ") + String.join(", ", names);
   }

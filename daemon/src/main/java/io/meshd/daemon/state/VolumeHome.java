@@ -98,8 +98,8 @@ public record VolumeHome(
     return hostname(state.nodes(), id, oldCopies().get(id));
   }
 
-  private static String hostname(
-      Map<String, NodeRecord> nodes, String id, @Nullable String stored) {
+  /** The present hostname of a node, or else the stored one, or else its ID. */
+  public static String hostname(Map<String, NodeRecord> nodes, String id, @Nullable String stored) {
     NodeRecord node = nodes.get(id);
     return node != null ? node.hostname() : stored == null || stored.isEmpty() ? id : stored;
   }

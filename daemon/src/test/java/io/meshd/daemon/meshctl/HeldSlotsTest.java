@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A slot with data of its own runs where that data is, or waits until a person says otherwise. */
 class HeldSlotsTest extends MeshctlOnSimulation {
@@ -457,6 +458,40 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     meshctl("service move --no-copy migrate host3");
     change("db", "--replicas 1");
     assertEquals(HOME, spread("db"));
+  }
+
+  @Test
+  void writerJoinsAReaderThatWasCreatedBeforeIt() {
+    loseNode(1);
+    givenService("backup", JOB + VOLUME + ",readonly --mount src=dumps,dst=/b", "exit=0");
+    givenService("other", "--replicas 2 --constraint node.hostname==host2", "");
+    returnNode(1);
+    givenService("db", VOLUME, "");
+    assertEquals(List.of("n2", "n2"), List.of(node("backup"), node("db")));
+  }
+
+  @Test
+  void jobThatWouldReadAnEmptyVolumeWaitsAndDoctorNamesTheWriter() {
+    givenService("backup", JOB + VOLUME + ",readonly --mount src=dumps,dst=/b", "exit=0");
+    givenService("db", VOLUME + " --constraint node.hostname==host3", "");
+    assertTrue(findings().contains("`meshctl service move backup.0 host3`"), findings());
+    change("backup", "--force");
+    assertTrue(error("backup").contains("between the nodes host1, host3"), error("backup"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"db", "renamed"})
+  void removedServiceWaitsForItsRemovedNode(String name) {
+    givenDatabase(VOLUME);
+    meshctl("service rm db");
+    meshctl("node rm --force host2");
+    givenService(name, VOLUME, "");
+    meshctl("service rm " + name);
+    givenService(name, VOLUME, "");
+    assertTrue(error(name).contains("waiting for node host2"), error(name));
+    meshctl("service move --no-copy " + name + " host3");
+    givenService("backup", JOB + VOLUME, "");
+    assertEquals(List.of("n3", "n3"), List.of(node(name), node("backup")));
   }
 
   @Test

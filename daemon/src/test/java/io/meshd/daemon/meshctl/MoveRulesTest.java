@@ -23,6 +23,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
   private volatile String lastReport = "{\"Step\":\"DONE\"}";
 
   private volatile boolean sourceHasVolume = true;
+  private volatile boolean everyNodeHasVolume;
 
   /** Only host2 has the volume. */
   @Override
@@ -35,7 +36,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
     } else if (path.contains("/volumes?")) {
       response =
           "[{\"name\":\"rows\",\"exists\":%b,\"copyable\":true,\"users\":[]}]"
-              .formatted(sourceHasVolume && node.id().equals("n2"));
+              .formatted(everyNodeHasVolume || (sourceHasVolume && node.id().equals("n2")));
     } else {
       return super.fromNode(node, path, limit);
     }
@@ -104,8 +105,8 @@ class MoveRulesTest extends MeshctlOnSimulation {
   @Test
   void refusesATargetThatCannotRunTheTask() {
     givenOnHost2("db", ROWS + " --constraint node.hostname!=host1");
-    assertRefused("db host1", "scheduling constraints not satisfied");
-    assertRefused("--no-copy db host1", "scheduling constraints not satisfied");
+    assertRefused("db host1", "does not meet the constraint `node.hostname!=host1`");
+    assertRefused("--no-copy db host1", "does not meet the constraint `node.hostname!=host1`");
     meshctl("node update --availability pause host3");
     assertRefused("db host3", "host3 is paused");
     loseNode(3);
@@ -148,6 +149,34 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "move --no-copy backup.1 host3");
     meshctl("service move --no-copy backup.1 host3");
     meshctl("service move db host3");
+  }
+
+  @Test
+  void backupJobComesAlongWithItsOwnVolume() {
+    givenOnHost2("db", ROWS);
+    givenService("backup", "--mode replicated-job --mount src=dumps,dst=/b " + ROWS, "exit=0");
+    run("service move db host3").assertPrints("volume dumps: copied", "volume rows: copied");
+    assertEquals("n3", Objects.requireNonNull(machine.service("backup").homes().get(0L)).nodeId());
+  }
+
+  @Test
+  void readerJoinsItsWriterWithOnlyItsOwnVolume() {
+    givenOnHost2("reader", "--mount src=dumps,dst=/b " + ROWS + ",readonly");
+    givenService("db", ROWS + " --constraint node.hostname==host3", "v1");
+    String output = meshctl("service move reader host3");
+    assertTrue(output.contains("volume dumps") && !output.contains("volume rows"), output);
+  }
+
+  @Test
+  void dataThatTheSlotHasLeftUnaskedIsNotCalledAnOldCopy() {
+    givenOnHost2("db", ROWS);
+    meshctl("swarm update --volume-wait 0");
+    loseNode(2);
+    pass(5);
+    returnNode(2);
+    pass(5);
+    everyNodeHasVolume = true;
+    assertRefused("db host2", "may be the only copy", "move --no-copy db.1 host2");
   }
 
   @Test

@@ -174,12 +174,8 @@ class RandomDisksTest extends MeshctlOnSimulation {
     update(kind, removals + (constraint.isEmpty() ? "" : "--constraint-add " + constraint));
   }
 
-  /** The memory of a removed service is on its node, so that node has to be in the cluster. */
   private void recreate(Kind kind) {
     ServiceRecord old = service(kind);
-    if (!old.homes().values().stream().allMatch(home -> home.node(machine.state()) != null)) {
-      return;
-    }
     command("service rm " + old.name());
     boolean renames = kind.hasNamedVolume() && kind.replicas == 1;
     create(kind, kind.name + (renames ? "-" + random.nextInt(3) : ""));
@@ -326,7 +322,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     }
     cutPower(host, NodeCondition.LEFT.text());
     crash(task -> task.nodeId().equals(old.id()));
-    if (random.nextBoolean() && old.removedVolumes() == null) {
+    if (random.nextBoolean()) {
       command("node rm " + old.id());
     }
     String id = "r" + history.size() + host;

@@ -14,10 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Takes the idle slots of other services along when a held slot changes its node, if they use
- * nothing there but its volumes. A backup job would otherwise go on reading the old copy.
+ * nothing there but its volumes, and those that its move has copied. A backup job would otherwise
+ * go on reading the old copy.
  */
 final class Companions {
   private Companions() {}
@@ -30,15 +32,18 @@ final class Companions {
       return List.of();
     }
     NodeRecord from = old.node(state);
+    SlotMove move = service.moves().get(slot);
+    List<String> copied = move == null ? List.of() : move.volumes();
     Set<String> volumes =
-        SlotHold.ownSources(state, service, old).stream()
-            .filter(source -> source.kind().isNamedVolume())
-            .map(source -> source.nameOn(service, slot, from))
+        Stream.concat(
+                copied.stream(),
+                SlotHold.ownSources(state, service, old).stream()
+                    .filter(source -> source.kind().isNamedVolume())
+                    .map(source -> source.nameOn(service, slot, from)))
             .collect(Collectors.toSet());
     NodeRecord to = next.node(state);
-    SlotMove move = service.moves().get(slot);
     // A job only uses the volumes of others, so its choice of a node says nothing about their data.
-    boolean leads = service.jobStatus() == null || (move != null && !move.volumes().isEmpty());
+    boolean leads = service.jobStatus() == null || !copied.isEmpty();
     if (volumes.isEmpty() || to == null || !leads) {
       return List.of();
     }

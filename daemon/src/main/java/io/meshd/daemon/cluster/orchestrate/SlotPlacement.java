@@ -60,10 +60,12 @@ final class SlotPlacement {
     SlotHold hold = homes.of(slot, version);
     // Beside an old task, as with start-first, a slot that is not held avoids a second writer.
     boolean alone = slot.live.stream().allMatch(other -> other.nodeId().isEmpty());
-    NodePicker.Choice choice;
+    NodePicker.Choice choice = null;
     if (!hold.mayLeave() && (alone || hold.held())) {
       choice = pickWithData(slot, hold, version, task);
-    } else {
+    }
+    // A first writer joins the readers of its volume only if their node can take it.
+    if (choice == null || (choice.nodeId().isEmpty() && !hold.held() && !homes.hasHome(slot))) {
       Set<String> avoided = new HashSet<>(rejectedBy(slot));
       service.pulls().keySet().stream()
           .filter(id -> EarlyPulls.hasFailed(service, id))

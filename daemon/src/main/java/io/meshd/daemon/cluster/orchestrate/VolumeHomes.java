@@ -75,7 +75,11 @@ final class VolumeHomes {
   }
 
   private boolean hasDataToReturnTo(Slot slot) {
-    return present(slot) != null && !of(slot).mayLeave();
+    return hasHome(slot) && !of(slot).mayLeave();
+  }
+
+  boolean hasHome(Slot slot) {
+    return present(slot) != null;
   }
 
   SlotHold of(Slot slot) {
@@ -109,7 +113,7 @@ final class VolumeHomes {
       NodeRecord node = found.requiredNode(state);
       return node != null && !LocalVolumes.hasOtherNode(state, service, node.id());
     }
-    return slot.running() || present(slot) != null;
+    return slot.running() || hasHome(slot);
   }
 
   /** Stores the homes that have changed, and removes the moves that have ended. */
@@ -206,7 +210,8 @@ final class VolumeHomes {
     found.sources().stream()
         .filter(SlotSource::writable)
         .forEach(one -> mounts.put(String.valueOf(one.mount().source()), one.kind().word()));
-    VolumeHome writers = found.homes().size() == 1 ? found.homes().getFirst() : null;
+    VolumeHome writers =
+        found.held() && found.homes().size() == 1 ? found.homes().getFirst() : null;
     // Only a stored home has a hostname. Until then the writer has not run either.
     return writers == null || writers.hostname() == null || mounts.isEmpty()
         ? null

@@ -6,13 +6,18 @@ import io.meshd.daemon.cluster.orchestrate.TargetFit;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.volume.SlotSource;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +52,13 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
           "%1$s is %2$s; first run `meshctl node update --availability active %1$s`"
               .formatted(target.hostname(), target.drained() ? "drained" : "paused"));
     }
+    for (String constraint : Constraint.of(slot.service().spec().taskTemplate())) {
+      if (!Constraint.allMatch(List.of(constraint), target)) {
+        throw refusal(
+            "that node does not meet the constraint `%s`; change the service or the node first"
+                .formatted(constraint));
+      }
+    }
     String obstacle = TargetFit.obstacle(state, slot.service(), slot.number(), target, now);
     if (obstacle != null) {
       throw refusal(
@@ -65,13 +77,15 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
       throw refusal("no node is known to have its data; " + noCopy());
     }
     NodeRecord source = slot.state().nodes().get(slot.homeId());
-    if (source == null || !source.responds()) {
+    if (source == null || source.is(NodeCondition.LEFT)) {
       throw refusal(
-          "its data is on %s, which is %s; wait for that node, or, %s"
-              .formatted(
-                  slot.hostname(slot.homeId()),
-                  source == null ? "no longer in the cluster" : "not ready",
-                  noCopy()));
+          "its data is on %s, which is no longer in the cluster under its old ID; %s"
+              .formatted(slot.hostname(slot.homeId()), noCopy()));
+    }
+    if (!source.responds()) {
+      throw refusal(
+          "its data is on %s, which is not ready; wait for that node, or, %s"
+              .formatted(source.hostname(), noCopy()));
     }
     for (NodeRecord node : List.of(source, target)) {
       if (!node.knows(CommandFormat.HELD_SLOTS)) {
@@ -91,6 +105,9 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
     for (SlotSource one : slot.sources()) {
       String name = one.nameOn(slot.service(), slot.number(), source);
       String there = one.nameOn(slot.service(), slot.number(), target);
+      if (isWrittenAtTarget(one)) {
+        continue;
+      }
       if (one.kind().isNamedVolume() && !name.equals(there)) {
         throw refusal("volume %s would be named %s there; %s".formatted(name, there, byHand()));
       } else if (one.kind().isNamedVolume()) {
@@ -102,10 +119,49 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
     if (names.isEmpty()) {
       throw refusal("it has no volume to copy; " + noCopy());
     }
+    names.addAll(volumesOfCompanions(source));
     return List.copyOf(names);
   }
 
-  /** Refuses volumes that the tasks or the idle slots of other services would miss. */
+  /** Whether the slot only reads that volume, and joins the service that writes to it. */
+  private boolean isWrittenAtTarget(SlotSource source) {
+    VolumeHome home = slot.home();
+    return home != null
+        && new VolumeWriters(slot.state())
+            .writersElsewhere(slot.service(), slot.number(), home, source).stream()
+                .anyMatch(writer -> writer.nodeId().equals(target.id()));
+  }
+
+  /** The volumes of the jobs that use the slot's data, such as a backup's archive. */
+  private List<String> volumesOfCompanions(NodeRecord source) {
+    List<String> own = slot.names(slot.ownSources(), source);
+    List<String> names = new ArrayList<>();
+    for (MovedSlot other : slotsOn(source)) {
+      List<String> its = other.names(other.sources(), source);
+      if (ServiceSpecs.job(other.service().spec())
+          && !ServiceSpecs.job(slot.service().spec())
+          && !Collections.disjoint(its, own)
+          && its.equals(other.names(other.sources(), target))
+          && other.sources().stream().allMatch(one -> one.kind().isNamedVolume())) {
+        names.addAll(its);
+      }
+    }
+    return names;
+  }
+
+  /** The other slots whose data is on that node. */
+  private List<MovedSlot> slotsOn(NodeRecord node) {
+    ClusterState state = slot.state();
+    return state.services().values().stream()
+        .flatMap(
+            service ->
+                service.homes().keySet().stream()
+                    .map(number -> new MovedSlot(state, service, number)))
+        .filter(other -> other.homeId().equals(node.id()) && !other.name().equals(slot.name()))
+        .toList();
+  }
+
+  /** Refuses volumes that the tasks of other services use. */
   void requireUnshared(NodeRecord source, List<String> volumes) {
     ClusterState state = slot.state();
     for (TaskRecord task : state.tasks().values()) {
@@ -125,14 +181,11 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         }
       }
     }
-    for (ServiceRecord service : state.services().values()) {
-      for (long number : service.homes().keySet()) {
-        MovedSlot other = new MovedSlot(state, service, number);
-        if (other.homeId().equals(source.id()) && !other.name().equals(slot.name())) {
-          requireCanFollow(other, source, volumes);
-        }
-      }
-    }
+  }
+
+  /** Checked last, because its advice changes another service. */
+  void requireOthersCanFollow(NodeRecord source, List<String> volumes) {
+    slotsOn(source).forEach(other -> requireCanFollow(other, source, volumes));
   }
 
   /** The leader takes an idle slot along only if it has nothing but the moved slot's own data. */
@@ -147,6 +200,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
       throw refusal(other.name() + " is moving the same volume; finish or cancel that move first");
     }
     if (own.containsAll(names)
+        || (volumes.containsAll(names) && ServiceSpecs.job(other.service().spec()))
         || (Collections.disjoint(names, own) && Collections.disjoint(others, volumes))) {
       return;
     }
@@ -161,7 +215,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         Collections.disjoint(names, own)
             ? "%s writes to a volume that it reads, so a copy would become outdated; scale this service to 0, and move %1$s"
                 .formatted(other.name())
-            : "%1$s mounts the same volume and other data on %2$s, and would go on using the old copy; first run `meshctl service move --no-copy %1$s %3$s`"
+            : "%1$s mounts the same volume and other data on %2$s, and would go on using the old copy; first copy that other data to %3$s yourself, and run `meshctl service move --no-copy %1$s %3$s`"
                 .formatted(other.name(), source.hostname(), target.hostname()));
   }
 
@@ -190,18 +244,28 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   void requireAtTarget(List<VolumeCalls.Found> volumes, String moveId) {
     for (VolumeCalls.Found found : volumes) {
       if (found.exists() && !moveId.equals(found.moveId())) {
-        throw refusal(
-            "%s has a volume %s already; if it is an old copy, remove it there with `%s`; %s"
-                .formatted(
-                    target.hostname(),
-                    found.name(),
-                    Moves.removal(List.of(found.name())),
-                    noCopy()));
+        throw refusal(existing(found.name()));
       }
       if (!found.users().isEmpty()) {
         throw used("container " + found.users().getFirst(), found.name(), target);
       }
     }
+  }
+
+  /** Says what the target's volume of that name is, as far as the slot's record tells. */
+  private String existing(String volume) {
+    VolumeHome home = slot.home();
+    String node = target.hostname();
+    String removal = Moves.removal(List.of(volume));
+    if (home != null && home.left().containsKey(target.id())) {
+      return "volume %s on %s has what the slot wrote before it started elsewhere without that data, and may be the only copy; to go back to it, run %s"
+          .formatted(volume, node, noCopyCommand());
+    }
+    return home != null && home.hasOldCopyOn(target)
+        ? "%s has a volume %s already, which is an old or unfinished copy; remove it there with `%s`"
+            .formatted(node, volume, removal)
+        : "%s has a volume %s already; if it is an old copy, remove it there with `%s`; %s"
+            .formatted(node, volume, removal, noCopy());
   }
 
   static boolean isUnfinished(TaskRecord task) {

@@ -90,6 +90,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     checks.requireUnshared(source, move.volumes());
     checks.requireAtSource(source, inspect(checks, source, move));
     checks.requireAtTarget(inspect(checks, checks.target(), move), move.id());
+    checks.requireOthersCanFollow(source, move.volumes());
   }
 
   private List<VolumeCalls.Found> inspect(MoveChecks checks, NodeRecord node, SlotMove move)

@@ -11,6 +11,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.RemovedVolumes;
 import java.util.Objects;
 
 /** Applies commands that add, change and remove nodes. */
@@ -166,6 +167,10 @@ final class NodeTransitions {
       throw Refusal.precondition("node " + node.id() + " is not down and can't be removed");
     }
     draft.nodes = draft.nodes.minus(node.id());
+    if (draft.means(CommandFormat.HELD_SLOTS)) {
+      RemovedVolumes.afterRemoval(node, draft.nodes)
+          .ifPresent(keeper -> draft.nodes = draft.nodes.plus(keeper.id(), keeper));
+    }
     NodeAddresses.release(draft, node.id());
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {
       if (endpoint.nodeId().equals(node.id())) {

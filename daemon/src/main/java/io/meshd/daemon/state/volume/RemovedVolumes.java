@@ -2,7 +2,6 @@ package io.meshd.daemon.state.volume;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
-import com.google.common.collect.Maps;
 import com.google.common.collect.MultimapBuilder;
 import com.google.common.hash.Hashing;
 import io.meshd.api.ApiEnum;
@@ -20,19 +19,22 @@ import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.template.TaskTemplates;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers on which nodes removed services have left their data, so that a new service finds it:
  * by the same name and source, or by the name of a volume. Each node's record has digests of its
- * newest ones, so they go with the node, and tell the other nodes no path.
+ * newest ones, which tell the other nodes no path. A manager's record takes over those of a removed
+ * node, because that machine may join again.
  *
  * <p>The state machine writes these entries, so neither the digests nor the choice of sources may
  * change without a new log format.
@@ -50,28 +52,37 @@ public final class RemovedVolumes {
    */
   private static final String LEFT = "@";
 
-  private final ListMultimap<String, NodeRecord> nodesByKey = ArrayListMultimap.create();
-  private final Map<String, Map<String, String>> leftByKey = new HashMap<>();
-  private final ClusterState state;
+  /** Precedes the ID and the hostname of a node other than the one whose record has the entry. */
+  private static final String OF_NODE = "#";
+
+  /** {@code left}: see {@link #LEFT}; null for the node with the current data. */
+  private record Entry(String key, @Nullable String left, String nodeId, String hostname) {
+    static Entry parse(String text, NodeRecord keeper) {
+      String[] owner = text.split(OF_NODE, 3);
+      String[] parts = owner[0].split(LEFT, 2);
+      String left = parts.length == 1 ? null : parts[1];
+      return owner.length == 3
+          ? new Entry(parts[0], left, owner[1], owner[2])
+          : new Entry(parts[0], left, keeper.id(), keeper.hostname());
+    }
+
+    String text(NodeRecord keeper) {
+      return key
+          + (left == null ? "" : LEFT + left)
+          + (nodeId.equals(keeper.id()) ? "" : OF_NODE + nodeId + OF_NODE + hostname);
+    }
+  }
+
+  private final ListMultimap<String, Entry> byKey = ArrayListMultimap.create();
 
   RemovedVolumes(ClusterState state) {
-    this.state = state;
-    for (NodeRecord node : state.nodes().values()) {
-      for (String entry : of(node)) {
-        String[] parts = entry.split(LEFT, 2);
-        if (parts.length == 1) {
-          nodesByKey.put(entry, node);
-        } else {
-          leftByKey.computeIfAbsent(parts[0], _ -> new TreeMap<>()).put(node.id(), parts[1]);
-        }
-      }
-    }
+    state.nodes().values().forEach(node -> of(node).forEach(one -> byKey.put(one.key, one)));
   }
 
   /** The home that the slot had with one of its sources, or null. */
   @Nullable VolumeHome find(ServiceRecord service, long slot) {
     for (SlotSource source :
-        nodesByKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, null)) {
+        byKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, null)) {
       List<VolumeHome> homes = homes(slotKey(service, slot, source.mount()));
       if (!homes.isEmpty()) {
         return homes.getFirst();
@@ -86,24 +97,53 @@ public final class RemovedVolumes {
   }
 
   private List<VolumeHome> homes(String key) {
-    Map<String, String> left = new TreeMap<>(leftByKey.getOrDefault(key, Map.of()));
-    Map<String, String> copies = new TreeMap<>(Maps.toMap(left.keySet(), state::hostname));
+    Map<String, String> left = new TreeMap<>();
+    Map<String, String> copies = new TreeMap<>();
+    for (Entry entry : byKey.get(key)) {
+      if (entry.left != null) {
+        copies.put(entry.nodeId, entry.hostname);
+        left.put(entry.nodeId, entry.left);
+      }
+    }
     left.values().removeIf(String::isEmpty);
-    return nodesByKey.get(key).stream()
+    return byKey.get(key).stream()
+        .filter(entry -> entry.left == null)
         .map(
-            node ->
+            entry ->
                 new VolumeHome(
-                    node.id(), left, null, null, node.hostname(), copies.isEmpty() ? null : copies))
+                    entry.nodeId,
+                    left,
+                    null,
+                    null,
+                    entry.hostname,
+                    copies.isEmpty() ? null : copies))
         .toList();
   }
 
-  /** Whether a removed service had taken that volume from the node to another. */
+  /** Whether a removed service had taken that volume from the node, under any of its IDs. */
   boolean hasOldCopy(String volume, NodeRecord node) {
-    String key = volumeKey(volume);
-    // A node that has joined again has another ID, and may have become the home again since.
-    return !nodesByKey.containsEntry(key, node)
-        && leftByKey.getOrDefault(key, Map.of()).keySet().stream()
-            .anyMatch(id -> state.hostname(id).equals(node.hostname()));
+    List<Entry> there =
+        byKey.get(volumeKey(volume)).stream()
+            .filter(
+                entry -> entry.nodeId.equals(node.id()) || entry.hostname.equals(node.hostname()))
+            .toList();
+    return !there.isEmpty() && there.stream().allMatch(entry -> entry.left != null);
+  }
+
+  /** The manager that takes over the entries of a removed node; empty if nothing changes. */
+  public static Optional<NodeRecord> afterRemoval(
+      NodeRecord removed, Map<String, NodeRecord> remaining) {
+    return keeper(remaining)
+        .filter(_ -> !of(removed).isEmpty())
+        .map(
+            node ->
+                with(node, Stream.concat(of(removed).stream(), of(node).stream()).toList(), LIMIT));
+  }
+
+  private static Optional<NodeRecord> keeper(Map<String, NodeRecord> nodes) {
+    return nodes.values().stream()
+        .filter(NodeRecord::manager)
+        .min(Comparator.comparing(NodeRecord::id));
   }
 
   /** The nodes whose records change when the service is removed by an entry of that format. */
@@ -127,38 +167,65 @@ public final class RemovedVolumes {
                 }
               }
             });
+    String keeper = byVolumeToo ? keeper(nodes).map(NodeRecord::id).orElse("") : "";
     List<NodeRecord> changed = new ArrayList<>();
     for (NodeRecord node : bySlot.isEmpty() ? List.<NodeRecord>of() : nodes.values()) {
-      List<String> entries = new ArrayList<>(of(node));
-      entries.removeIf(entry -> bySlot.containsKey(entry.split(LEFT, 2)[0]));
-      bySlot.forEach((key, home) -> entry(key, List.of(home), node).ifPresent(entries::add));
+      Predicate<Entry> isHere =
+          entry -> node.id().equals(nodes.containsKey(entry.nodeId) ? entry.nodeId : keeper);
+      List<Entry> entries = new ArrayList<>(of(node));
+      entries.removeIf(entry -> bySlot.containsKey(entry.key));
+      bySlot.forEach(
+          (key, home) -> entries(key, List.of(home), nodes).filter(isHere).forEach(entries::add));
       // Another service may have a volume of that name elsewhere, so other nodes keep their entry.
       for (String key : byVolume.keySet()) {
-        entry(key, byVolume.get(key), node)
-            .ifPresent(
-                entry -> {
-                  entries.removeIf(old -> old.startsWith(key));
-                  entries.add(entry);
-                });
+        List<Entry> added = entries(key, byVolume.get(key), nodes).toList();
+        entries.removeIf(
+            old ->
+                old.key.equals(key)
+                    && added.stream()
+                        .anyMatch(
+                            one ->
+                                one.nodeId.equals(old.nodeId)
+                                    || one.hostname.equals(old.hostname)));
+        added.stream().filter(isHere).forEach(entries::add);
       }
       if (!entries.equals(of(node))) {
-        int surplus = entries.size() - (byVolumeToo ? LIMIT : LIMIT_OF_FORMAT_16);
-        NodeRecord.Edit edit = node.new Edit();
-        edit.removedVolumes = List.copyOf(entries.subList(Math.max(0, surplus), entries.size()));
-        changed.add(edit.build());
+        changed.add(with(node, entries, byVolumeToo ? LIMIT : LIMIT_OF_FORMAT_16));
       }
     }
     return changed;
   }
 
-  private static Optional<String> entry(String key, List<VolumeHome> homes, NodeRecord node) {
-    if (homes.stream().anyMatch(home -> home.nodeId().equals(node.id()))) {
-      return Optional.of(key);
+  /** One entry for each node that is among those homes, or has an old copy of one. */
+  private static Stream<Entry> entries(
+      String key, List<VolumeHome> homes, Map<String, NodeRecord> nodes) {
+    Map<String, Entry> byNode = new TreeMap<>();
+    for (VolumeHome home : homes) {
+      home.oldCopies()
+          .forEach(
+              (id, name) ->
+                  byNode.putIfAbsent(
+                      id,
+                      new Entry(
+                          key,
+                          home.left().getOrDefault(id, ""),
+                          id,
+                          VolumeHome.hostname(nodes, id, name))));
+      String id = home.nodeId();
+      byNode.put(id, new Entry(key, null, id, VolumeHome.hostname(nodes, id, home.hostname())));
     }
-    return homes.stream()
-        .filter(home -> home.hasOldCopyOn(node))
-        .findFirst()
-        .map(home -> key + LEFT + home.left().getOrDefault(node.id(), ""));
+    return byNode.values().stream();
+  }
+
+  /** The node with the newest of these entries. */
+  private static NodeRecord with(NodeRecord node, List<Entry> entries, int limit) {
+    NodeRecord.Edit edit = node.new Edit();
+    edit.removedVolumes =
+        entries.stream()
+            .skip(Math.max(0, entries.size() - limit))
+            .map(entry -> entry.text(node))
+            .toList();
+    return edit.build();
   }
 
   /** Goes by the stored words, because the lists of {@link SourceKind} grow with new versions. */
@@ -194,8 +261,11 @@ public final class RemovedVolumes {
         && !MountData.POSSIBLY_LOCAL.matches(word);
   }
 
-  private static List<String> of(NodeRecord node) {
-    return Objects.requireNonNullElse(node.removedVolumes(), List.of());
+  private static List<Entry> of(NodeRecord node) {
+    return Stream.ofNullable(node.removedVolumes())
+        .flatMap(List::stream)
+        .map(text -> Entry.parse(text, node))
+        .toList();
   }
 
   private static String slotKey(ServiceRecord service, long slot, Containers.Mount mount) {

@@ -189,10 +189,18 @@ public record SlotHold(
           ? null
           : new SlotHold(Reason.SEVERAL_HOMES, true, homes, volumes, null);
     }
-    return SlotSource.areSecondary(service, volumes)
-            && cluster.hasUnplacedWriter(service, slot, volumes)
-        ? new SlotHold(Reason.WRITER_FIRST, true, List.of(), volumes, null)
-        : null;
+    if (SlotSource.areSecondary(service, volumes)) {
+      return cluster.hasUnplacedWriter(service, slot, volumes)
+          ? new SlotHold(Reason.WRITER_FIRST, true, List.of(), volumes, null)
+          : null;
+    }
+    // A stack's services are created in any order. A reader has no data, so it holds nobody.
+    List<VolumeHome> readers = cluster.readersOf(service, slot, volumes);
+    SlotHold beside =
+        readers.size() == 1
+            ? onNode(state, service, readers.getFirst(), volumes, false, tasks, now)
+            : null;
+    return beside != null && beside.reason == Reason.AT_HOME ? beside : null;
   }
 
   private static SlotHold onNode(

@@ -29,12 +29,12 @@ public final class VolumeWriters {
   private final ClusterState state;
 
   // Made on first use: most decisions place no task with a volume.
-  private @Nullable ListMultimap<String, Writer> byVolume;
+  private @Nullable ListMultimap<String, User> byVolume;
   private @Nullable RemovedVolumes removed;
   private @Nullable List<Move> moves;
 
   /** {@code home}: null until the service's first task has a node. */
-  private record Writer(ServiceRecord service, @Nullable VolumeHome home) {}
+  private record User(ServiceRecord service, @Nullable VolumeHome home, boolean writes) {}
 
   /** The move of a slot. */
   public record Move(ServiceRecord service, long slot, SlotMove move) {}
@@ -112,21 +112,55 @@ public final class VolumeWriters {
     Map<String, VolumeHome> found = new TreeMap<>();
     for (SlotSource volume : volumes) {
       String name = volume.nameOn(service, slot, null);
-      List<Writer> placed = others(service, name).filter(one -> one.home != null).toList();
-      List<Writer> lasting =
+      List<User> placed = others(service, name).filter(one -> one.home != null).toList();
+      List<User> lasting =
           placed.stream().filter(one -> !ServiceSpecs.job(one.service.spec())).toList();
       List<VolumeHome> homes = homes(lasting.isEmpty() ? placed : lasting);
       for (VolumeHome home : homes) {
         found.merge(home.key(state), home, VolumeWriters::stored);
       }
       for (VolumeHome former : removed().homesOf(name)) {
-        NodeRecord node = Objects.requireNonNull(former.node(state));
-        if (homes.stream().noneMatch(home -> home.hasOldCopyOn(node))) {
-          found.merge(node.id(), former, VolumeWriters::stored);
+        if (homes.stream().noneMatch(home -> replaces(home, former))) {
+          found.merge(former.key(state), former, VolumeWriters::stored);
         }
       }
     }
     return List.copyOf(found.values());
+  }
+
+  /** Whether a present writer has left the node of a removed one, or has it under a new ID. */
+  private boolean replaces(VolumeHome home, VolumeHome former) {
+    String hostname = former.hostname(state);
+    return !home.nodeId().equals(former.nodeId())
+        && (home.hostname(state).equals(hostname)
+            || home.oldCopies().containsKey(former.nodeId())
+            || home.oldCopies().containsValue(hostname));
+  }
+
+  /** The nodes of the slots that only read these volumes, and so wait for a writer there. */
+  List<VolumeHome> readersOf(ServiceRecord service, long slot, List<SlotSource> volumes) {
+    Map<String, VolumeHome> found = new TreeMap<>();
+    volumes.stream()
+        .flatMap(volume -> users(service, volume.nameOn(service, slot, null)))
+        .filter(user -> !user.writes)
+        .flatMap(user -> Stream.ofNullable(user.home))
+        .forEach(home -> found.putIfAbsent(home.key(state), home));
+    return List.copyOf(found.values());
+  }
+
+  /**
+   * The nodes on which other services write to a volume that the slot only reads, if none of them
+   * is that home. The slot then sees nothing of what they write.
+   */
+  public List<VolumeHome> writersElsewhere(
+      ServiceRecord service, long slot, VolumeHome home, SlotSource source) {
+    List<VolumeHome> writers =
+        source.writable() || !source.kind().isNamedVolume()
+            ? List.of()
+            : homes(others(service, source.nameOn(service, slot, null)).toList());
+    return writers.stream().anyMatch(one -> one.key(state).equals(home.key(state)))
+        ? List.of()
+        : writers;
   }
 
   /** Of two homes on one node, prefers one that is not merely a first task's. */
@@ -136,7 +170,7 @@ public final class VolumeWriters {
 
   /**
    * Checks the home of a job, or one that comes from a removed service of the same name. If another
-   * service has since taken one of its volumes elsewhere, only a person knows which copy counts.
+   * service has one of its volumes elsewhere now, only a person knows which copy counts.
    *
    * @return the homes to choose from; empty if the recorded one stands
    */
@@ -146,10 +180,15 @@ public final class VolumeWriters {
     if (service.homes().containsKey(slot) && !jobHasRun) {
       return List.of();
     }
-    List<VolumeHome> others =
-        homesOf(service, slot, superseded(service, slot, recorded, sources)).stream()
-            .filter(home -> !home.nodeId().equals(recorded.nodeId()))
-            .toList();
+    Map<String, VolumeHome> found = new TreeMap<>();
+    Stream.concat(
+            homesOf(service, slot, superseded(service, slot, recorded, sources)).stream(),
+            sources.stream()
+                .filter(_ -> jobHasRun)
+                .flatMap(source -> writersElsewhere(service, slot, recorded, source).stream()))
+        .filter(home -> !home.nodeId().equals(recorded.nodeId()))
+        .forEach(home -> found.putIfAbsent(home.key(state), home));
+    List<VolumeHome> others = List.copyOf(found.values());
     return others.isEmpty() ? others : Stream.concat(Stream.of(recorded), others.stream()).toList();
   }
 
@@ -181,16 +220,20 @@ public final class VolumeWriters {
         .anyMatch(writer -> writer.home == null);
   }
 
-  private Stream<Writer> others(ServiceRecord service, String volume) {
+  private Stream<User> others(ServiceRecord service, String volume) {
+    return users(service, volume).filter(User::writes);
+  }
+
+  private Stream<User> users(ServiceRecord service, String volume) {
     return byVolume().get(volume).stream().filter(one -> !one.service.id().equals(service.id()));
   }
 
-  private static List<VolumeHome> homes(List<Writer> writers) {
+  private static List<VolumeHome> homes(List<User> writers) {
     return writers.stream().flatMap(writer -> Stream.ofNullable(writer.home)).toList();
   }
 
-  private ListMultimap<String, Writer> byVolume() {
-    ListMultimap<String, Writer> all = byVolume;
+  private ListMultimap<String, User> byVolume() {
+    ListMultimap<String, User> all = byVolume;
     if (all != null) {
       return all;
     }
@@ -223,17 +266,12 @@ public final class VolumeWriters {
   }
 
   private void add(
-      ListMultimap<String, Writer> all,
-      ServiceRecord service,
-      long slot,
-      @Nullable VolumeHome home) {
+      ListMultimap<String, User> all, ServiceRecord service, long slot, @Nullable VolumeHome home) {
     NodeRecord node = home == null ? null : home.node(state);
     for (SlotSource source :
         LocalVolumes.areTracked(service) ? SlotSource.of(service, home) : List.<SlotSource>of()) {
-      if (source.writable()
-          && source.kind().isNamedVolume()
-          && (home == null || source.wasMounted(home))) {
-        all.put(source.nameOn(service, slot, node), new Writer(service, home));
+      if (source.kind().isNamedVolume() && (home == null || source.wasMounted(home))) {
+        all.put(source.nameOn(service, slot, node), new User(service, home, source.writable()));
       }
     }
   }

@@ -155,13 +155,18 @@ public record WaitingSlot(
       case NOT_IN_CLUSTER ->
           hold.homes().getFirst().nodeId().isEmpty()
               ? "let " + node + " join; " + without
-              : "once %s has joined again, run %s; %s"
+              : (hasJoinedAgain(state, node)
+                      ? "%s has joined again as a new node, without its labels: if it has kept its disk, run %s; %s"
+                      : "once %s has joined again, run %s; %s")
                   .formatted(node, noCopy.formatted(node), without);
       case EXCLUDED ->
           "let the constraints allow %s again%s%s"
               .formatted(node, home != null && home.up() ? orWith : "", orWithout);
       case SEVERAL_HOMES ->
-          "run " + noCopy.formatted("NODE") + " with the one that has the right data";
+          "run "
+              + noCopy.formatted("NODE")
+              + " with the one that has the right data"
+              + (ownsData ? ", or " + with : "");
       case AT_HOME ->
           (service.runningUpdate() != null && service.previousSpec() != null
                   ? "if its update is the cause, roll that back"
@@ -169,6 +174,11 @@ public record WaitingSlot(
               + orWith;
       case NO_DATA, RELEASED, GIVEN_UP, WRITER_FIRST, MOVING -> "";
     };
+  }
+
+  private static boolean hasJoinedAgain(ClusterState state, String hostname) {
+    return state.nodes().values().stream()
+        .anyMatch(node -> node.hostname().equals(hostname) && node.up());
   }
 
   /** The text with the fix, as the error of the pending task. */

@@ -10,7 +10,11 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.SlotSource;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -25,12 +29,14 @@ public final class VolumeFindings {
   /** {@code leader}: its hostname. */
   public static List<Finding> of(String leader, ClusterState state, Instant now) {
     Notes all = new Notes(leader, "services");
+    VolumeWriters writers = new VolumeWriters(state);
     for (ServiceRecord service : state.services().values()) {
       ServiceVolumes volumes = LocalVolumes.describe(state, service, now);
       Notes notes = all.about(service);
       if (volumes == null || overlaps(state, service, volumes)) {
         noteTwoWriters(service, notes);
       }
+      noteDistantWriters(writers, service, notes);
       if (volumes == null) {
         continue;
       }
@@ -92,6 +98,42 @@ public final class VolumeFindings {
                     ? "give each replica a source of its own, with {{.Task.Slot}} in its name"
                     : "upgrade meshd on the managers and on " + String.join(", ", volumes.nodes()),
                 DisposableData.KEY));
+  }
+
+  /** Only for a single replica: of several, some may read copies that a person keeps current. */
+  private static void noteDistantWriters(
+      VolumeWriters writers, ServiceRecord service, Notes notes) {
+    ClusterState state = writers.state();
+    if (service.homes().size() != 1 || !LocalVolumes.areTracked(service)) {
+      return;
+    }
+    service
+        .homes()
+        .forEach(
+            (slot, home) -> {
+              for (SlotSource source : SlotSource.of(service, home)) {
+                List<VolumeHome> elsewhere = writers.writersElsewhere(service, slot, home, source);
+                if (!elsewhere.isEmpty()) {
+                  String node = elsewhere.getFirst().hostname(state);
+                  notes.note(
+                      FindingCode.VOLUME_READER_APART,
+                      "service %s reads volume %s on %s, but another service writes to it on %s"
+                          .formatted(
+                              service.name(),
+                              source.nameOn(service, slot, null),
+                              home.hostname(state),
+                              node),
+                      "unless that is intended, run `meshctl service move %s%s.%d %s`"
+                          .formatted(
+                              SlotHold.ownSources(state, service, home).isEmpty()
+                                  ? "--no-copy "
+                                  : "",
+                              service.name(),
+                              slot,
+                              node));
+                }
+              }
+            });
   }
 
   private static void noteTwoWriters(ServiceRecord service, Notes notes) {
