@@ -1,7 +1,5 @@
 package io.meshd.api.template;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
@@ -80,7 +78,7 @@ public record GoFormat(String flags, int width, int precision, char verb) {
   /** This and the next methods return null if the verb does not fit the type. */
   private @Nullable String string(String whole) {
     if (verb == 'x' || verb == 'X') {
-      byte[] bytes = whole.getBytes(UTF_8);
+      byte[] bytes = GoStrings.encode(whole);
       int length = precision < 0 ? bytes.length : Math.min(precision, bytes.length);
       String prefix = has('#') && length > 0 ? "0x" : "";
       HexFormat hex = HexFormat.ofDelimiter(has(' ') ? " " + prefix : "");

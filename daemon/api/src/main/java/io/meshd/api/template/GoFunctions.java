@@ -1,5 +1,6 @@
 package io.meshd.api.template;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLEncoder;
@@ -54,7 +55,8 @@ public final class GoFunctions {
               .replace("'", "&#39;");
       // RFC 3986's unreserved characters stay; URLEncoder differs in two of them.
       case "urlquery" ->
-          URLEncoder.encode(print(arguments.values()), UTF_8)
+          URLEncoder.encode(
+                  new String(GoStrings.encode(print(arguments.values())), ISO_8859_1), ISO_8859_1)
               .replace("*", "%2A")
               .replace("%7E", "~");
       default -> throw new IllegalArgumentException("the function is not available here");
@@ -140,7 +142,7 @@ public final class GoFunctions {
                     "value has type " + GoValues.typeName(key) + "; should be string");
             case List<?> list -> list.get(element(key, list.size(), "slice"));
             case String text -> {
-              byte[] bytes = text.getBytes(UTF_8);
+              byte[] bytes = GoStrings.encode(text);
               yield Byte.toUnsignedLong(bytes[element(key, bytes.length, "string")]);
             }
             case null -> throw new IllegalArgumentException("index of untyped nil");

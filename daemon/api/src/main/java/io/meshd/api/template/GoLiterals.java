@@ -64,10 +64,14 @@ final class GoLiterals {
   /** In a string, octal and hex escapes are UTF-8 bytes; in a character they are code points. */
   private static String unescape(String text, boolean string) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
+    StringBuilder result = new StringBuilder();
     Matcher escape = ESCAPE.matcher(text);
     int at = 0;
     while (escape.find()) {
-      out.writeBytes(text.substring(at, escape.start()).getBytes(UTF_8));
+      if (escape.start() > at) { // kept as it is, because it may have bytes that are not UTF-8
+        result.append(out.toString(UTF_8)).append(text, at, escape.start());
+        out.reset();
+      }
       at = escape.end();
       int value = value(escape);
       if (string && (escape.group(1) != null || escape.group(2) != null)) {
@@ -76,7 +80,7 @@ final class GoLiterals {
         out.writeBytes(Character.toString(value).getBytes(UTF_8));
       }
     }
-    return out.toString(UTF_8) + text.substring(at);
+    return result + out.toString(UTF_8) + text.substring(at);
   }
 
   private static int value(Matcher escape) {

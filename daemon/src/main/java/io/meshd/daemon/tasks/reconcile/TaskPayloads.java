@@ -1,9 +1,7 @@
 package io.meshd.daemon.tasks.reconcile;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.meshd.api.Services;
+import io.meshd.api.template.GoStrings;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
@@ -14,9 +12,6 @@ import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,30 +62,19 @@ public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolde
     if (payload.template() == null) {
       return content;
     }
-    Charset charset = charset(content);
     try {
       String place = payload.kind().noun() + " " + payload.name();
-      return new TaskTemplates(task, state)
-          .fill(place, new String(content, charset), found(task, state, charset))
-          .getBytes(charset);
+      return GoStrings.encode(
+          new TaskTemplates(task, state)
+              .fill(place, GoStrings.decode(content), found(task, state)));
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
   }
 
-  /** UTF-8, or for other bytes Latin-1, which keeps all of them. */
-  private static Charset charset(byte[] content) {
-    try {
-      var _ = UTF_8.newDecoder().decode(ByteBuffer.wrap(content));
-      return UTF_8;
-    } catch (CharacterCodingException _) {
-      return ISO_8859_1;
-    }
-  }
-
   /** Values for templates: variables under "env", secrets and configs by their file names. */
-  private static Map<String, Map<String, String>> found(
-      TaskRecord task, ClusterState state, Charset charset) throws IOException {
+  private static Map<String, Map<String, String>> found(TaskRecord task, ClusterState state)
+      throws IOException {
     Map<String, String> env = new HashMap<>();
     List<String> variables = new TaskTemplates(task, state).fill(task.spec()).containerSpec().env();
     for (String variable : variables == null ? List.<String>of() : variables) {
@@ -107,7 +91,7 @@ public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolde
     for (PayloadReference reference : PayloadReference.of(task.spec())) {
       byte[] content = state.payloads().content(payload(reference, state));
       Objects.requireNonNull(found.get(reference.kind().noun()))
-          .put(name(reference), new String(content, charset));
+          .put(name(reference), GoStrings.decode(content));
     }
     return found;
   }

@@ -16,10 +16,14 @@ import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Turns the secrets and configs of a service's spec into files. */
 class TaskPayloadsTest {
@@ -98,6 +102,54 @@ class TaskPayloadsTest {
         files("", "{\"File\":{\"Name\":\"conf\"},\"ConfigID\":\"conf\",\"ConfigName\":\"conf\"}")
             .getFirst();
     assertEquals("gr\u00fcn web", new String(conf.content().get(), StandardCharsets.ISO_8859_1));
+  }
+
+  /** Returns the result of a config's template that can read the secret "k". */
+  private byte[] expand(byte[] template, byte[] secret) throws IOException {
+    payload(PayloadKind.SECRET, "key", null, secret);
+    payload(PayloadKind.CONFIG, "conf", "golang", template);
+    return files(
+            "{\"File\":{\"Name\":\"k\"},\"SecretID\":\"key\",\"SecretName\":\"key\"}",
+            "{\"File\":{\"Name\":\"conf\"},\"ConfigID\":\"conf\",\"ConfigName\":\"conf\"}")
+        .getLast()
+        .content()
+        .get();
+  }
+
+  /** The template begins with nothing, with UTF-8, with Latin-1, or with half a character. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "c3bc", "fc", "f09f"})
+  void templatePassesSecretsBytesUnchanged(String start) throws IOException {
+    HexFormat hex = HexFormat.of();
+    byte[] random = new byte[20_000];
+    new Random(1).nextBytes(random);
+    String secret = "70fc77" + "eda680" + "f1b08080" + hex.formatHex(random) + "e282";
+    String call = hex.formatHex("{{secret \"k\"}}".getBytes(StandardCharsets.UTF_8));
+    assertEquals(
+        start + secret, hex.formatHex(expand(hex.parseHex(start + call), hex.parseHex(secret))));
+  }
+
+  @Test
+  void stringLiteralKeepsItsBytes() throws IOException {
+    byte[] template = "{{\"\u00fc\\t\u00fc\"}}".getBytes(StandardCharsets.ISO_8859_1);
+    assertEquals("fc09fc", HexFormat.of().formatHex(expand(template, new byte[1])));
+  }
+
+  @Test
+  void functionsSeeSecretsBytes() throws IOException {
+    String template = "{{secret \"k\" | printf \"%x\"}} {{secret \"k\" | urlquery}}";
+    byte[] result =
+        expand(template.getBytes(StandardCharsets.UTF_8), HexFormat.of().parseHex("70fc77"));
+    assertEquals("70fc77 p%FCw", new String(result, StandardCharsets.UTF_8));
+  }
+
+  /** Released versions count UTF-16 units, and write half a character as a question mark. */
+  @Test
+  void validUtf8KeepsItsResults() throws IOException {
+    String template = "{{$k := secret \"k\"}}{{len $k}} {{slice $k 0 2}} {{slice $k 2}}";
+    byte[] result =
+        expand(template.getBytes(StandardCharsets.UTF_8), HexFormat.of().parseHex("c3bcf09f92a9"));
+    assertEquals("3 \u00fc? ?", new String(result, StandardCharsets.UTF_8));
   }
 
   @Test
