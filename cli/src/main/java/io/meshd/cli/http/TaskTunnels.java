@@ -10,6 +10,7 @@ import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class TaskTunnels {
   /** A burst waits in the listener's backlog, and leaves the API's handshakes to other clients. */
   private static final int MAX_OPENING = 8;
+
+  /** A client closes right after its goodbye, but the server's reset may get here first. */
+  private static final Duration CLOSE_GRACE = Duration.ofMillis(250);
 
   private final ApiClient api;
   private final String task;
@@ -59,7 +63,7 @@ public final class TaskTunnels {
     }
     try (tunnel;
         TunnelEnd local = new TunnelEnd(client, tunnel.wire().out())) {
-      Thread.ofVirtual().start(() -> sendInput(local, tunnel));
+      Thread input = Thread.ofVirtual().start(() -> sendInput(local, tunnel));
       FrameReader frames = new FrameReader(tunnel.body());
       for (var frame = next(frames); frame != null; frame = next(frames)) {
         if (frame.stream() == TunnelEnd.DONE) {
@@ -67,6 +71,9 @@ public final class TaskTunnels {
           return;
         }
         if (frame.stream() == TunnelEnd.ERROR) {
+          if (hasClosed(input)) {
+            return; // a client that still reads gets the reset
+          }
           throw new Failure(PlainText.line(frame.text()));
         }
         local.deliver(frame);
@@ -74,6 +81,19 @@ public final class TaskTunnels {
       if (client.isOpen()) {
         throw new Failure("the connection to the task's node was lost");
       }
+    }
+  }
+
+  /**
+   * Whether the client has ended its side. A server that then closes without reading the last
+   * bytes, as PostgreSQL does with TLS, causes a reset that is no failure.
+   */
+  private static boolean hasClosed(Thread input) {
+    try {
+      return input.join(CLOSE_GRACE);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return false;
     }
   }
 

@@ -2,6 +2,7 @@ package io.meshd.testcluster.docker;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.TestInstance;
 class PortForwardTest {
   private static final String SERVER =
       """
-      import hashlib, queue, socket, struct, threading
+      import hashlib, queue, select, socket, struct, threading
       results = queue.Queue()
       def digest(c): c.sendall(hashlib.sha256(c.makefile("rb").read()).hexdigest().encode())
       def speak_first(c):
@@ -45,6 +46,8 @@ class PortForwardTest {
           c.sendall(b"!")
           try: c.recv(1)
           except ConnectionResetError: results.put("reset")
+      def leave_unread(c):
+          closed = select.poll(); closed.register(c, select.POLLRDHUP); closed.poll()
       def run(handler, c):
           with c: handler(c)
       def accept(server, handler):
@@ -59,6 +62,7 @@ class PortForwardTest {
           family = socket.AF_INET6 if ":" in host else socket.AF_INET
           server = socket.create_server((host, port), family=family)
           threading.Thread(target=accept, args=(server, handler)).start()
+      threading.Thread(target=accept, args=(socket.create_server(("", 7009)), leave_unread)).start()
       print("listening", flush=True)
       """;
 
@@ -165,6 +169,22 @@ class PortForwardTest {
         assert result() == "reset"
         """);
     forwarded.awaitOutput("peer:7005: the connection to the task failed: Connection reset");
+  }
+
+  @Test
+  void reportsNoResetAfterTheClientHasClosed() throws IOException {
+    try (ForwardedPorts own = forward("peer 18009:7009 18005:7005")) {
+      own.awaitOutput("peer:7005");
+      client(
+          """
+          c = connect(8009); c.sendall(b"bye"); c.shutdown(socket.SHUT_WR)
+          try: read(c); assert False
+          except ConnectionResetError: pass
+          assert is_reset(8005)
+          """);
+      own.awaitOutput("peer:7005: the connection to the task failed");
+      assertFalse(Files.readString(own.output()).contains("peer:7009:"));
+    }
   }
 
   @Test
