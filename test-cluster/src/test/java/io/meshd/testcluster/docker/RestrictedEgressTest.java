@@ -190,6 +190,16 @@ class RestrictedEgressTest {
     assertHas(services.sh(task, connect.formatted(54)), "timed out");
     assertHas(meshctl("flows --dropped").orFail(), "[2001:db8::54]:9");
 
+    // The same host is public while the node has only a route to it.
+    cluster.sh("client", "ip address add 2001:db8:1::53/64 dev eth0 nodad");
+    cluster.sh("n3", "ip route add 2001:db8:1::/64 via 2001:db8::53");
+    update("--label-add io.meshd.allow-to=public:9 six");
+    String routed = "nc -w 2 2001:db8:1::53 9 2>&1; true";
+    CommandWait.await().until(() -> services.sh(task, routed).contains("refused"));
+    assertHas(services.sh(task, connect.formatted(53)), "timed out");
+    cluster.sh("n3", "ip address add 2001:db8:1::3/64 dev eth0 nodad");
+    CommandWait.await().until(() -> services.sh(task, routed).contains("timed out"));
+
     // Without a leader the task keeps its address, and its node restarts it.
     Task process = start("again", "n3", PROCESS + " --network net");
     assertFirstQueriesFailed("again", 1);

@@ -7,6 +7,7 @@ import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EgressRule;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -46,6 +47,9 @@ final class EgressTrace {
                 one ->
                     "allowed by " + one.text() + " in " + PolicyText.ALLOW_TO + task.serviceName())
             .orElseGet(() -> PolicyText.unlisted(task.serviceName(), policy.audit()));
+    if (to instanceof Inet6Address && rule.isPresent() && rule.get().block() == null) {
+      text += ", unless the address is on a link of this node"; // the state has no prefixes
+    }
     run.hop(task.nodeId(), STEP, text);
     if (rule.isEmpty() && !policy.audit()) {
       throw new TraceRun.Stop(Traces.Outcome.ENDS, "egress.denied", text);

@@ -22,9 +22,12 @@ import java.util.stream.Stream;
  * published port.
  *
  * @param notPublic see {@link EgressPolicy#notPublic}
+ * @param onLink the {@link LinkPrefixes}, which {@code public} excludes too. Their UDP clients
+ *     still need a published port
  * @param udpPorts the targets of the task's published UDP ports
  */
-public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integer> udpPorts) {
+public record EgressTable(
+    EgressPolicy policy, Set<String> notPublic, Set<String> onLink, List<Integer> udpPorts) {
   /** The device group of a restricted task's overlay interfaces. */
   public static final int OVERLAY_GROUP = 4789;
 
@@ -36,10 +39,14 @@ public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integ
   /** Replaces the rules in one transaction, and keeps what they have recorded. */
   NftScript script(long version) {
     AddressSet excluded = AddressSet.parse(notPublic);
+    AddressSet withLinks =
+        AddressSet.parse(Stream.concat(notPublic.stream(), onLink.stream()).toList());
     return new NftScript(
         """
         define not_public_ip = %4$s
         define not_public_ip6 = %5$s
+        define excluded_ip = %4$s
+        define excluded_ip6 = %7$s
         add table inet %1$s
         flush table inet %1$s
         add counter inet %1$s %2$s
@@ -55,7 +62,8 @@ public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integ
                 version,
                 braces(excluded.ipv4()),
                 braces(excluded.ipv6()),
-                EgressDenials.definitions() + outbound() + (policy.audit() ? "" : inbound())));
+                EgressDenials.definitions() + outbound() + (policy.audit() ? "" : inbound()),
+                braces(withLinks.ipv6())));
   }
 
   /** The ICMPv6 types are those of neighbour and multicast listener discovery. */
@@ -129,7 +137,7 @@ public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integ
         matches.add("%s %s %s".formatted(family, field, braces(blocks)));
       }
       if (items.stream().anyMatch(item -> item.block() == null)) {
-        matches.add("%1$s %2$s != $not_public_%1$s".formatted(family, field));
+        matches.add("%1$s %2$s != $excluded_%1$s".formatted(family, field));
       }
     }
     return matches;

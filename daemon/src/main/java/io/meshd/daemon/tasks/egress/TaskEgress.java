@@ -137,13 +137,16 @@ public final class TaskEgress {
     return status == null ? TaskStatus.Phase.SHUTDOWN : status.phase();
   }
 
-  private EgressTable table(DesiredTask task, TaskRecord record, ClusterState state) {
+  private EgressTable table(DesiredTask task, TaskRecord record, ClusterState state)
+      throws IOException {
     EgressPolicy policy = EgressPolicy.of(record, state);
     if (task.names().nameservers().isEmpty()) { // without an overlay, meshd's DNS is on the bridge
       String bridge = task.networks().isEmpty() ? bridges.local() : bridges.gateway();
       policy = policy.withResolvers(List.of(NodeBridges.gatewayOf(bridge)));
     }
-    return new EgressTable(policy, EgressPolicy.notPublic(state), task.datagramPorts());
+    boolean usesPublic = policy.rules().stream().anyMatch(rule -> rule.block() == null);
+    Set<String> onLink = usesPublic ? LinkPrefixes.read(LinkPrefixes.OF_NODE) : Set.of();
+    return new EgressTable(policy, EgressPolicy.notPublic(state), onLink, task.datagramPorts());
   }
 
   private synchronized void install(

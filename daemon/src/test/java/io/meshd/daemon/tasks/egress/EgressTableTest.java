@@ -35,6 +35,7 @@ class EgressTableTest {
   private ScratchNamespaces scratch;
   private Path task;
   private Path world;
+  private Set<String> onLink = Set.of();
 
   @BeforeEach
   void connect() throws IOException {
@@ -66,7 +67,7 @@ class EgressTableTest {
   private void allow(boolean audit, String... items) throws IOException {
     Set<String> notPublic = new HashSet<>(EgressPolicy.notPublic(ClusterState.empty()));
     notPublic.add(NODE);
-    new EgressTable(new EgressPolicy(List.of(items), audit), notPublic, List.of(53))
+    new EgressTable(new EgressPolicy(List.of(items), audit), notPublic, onLink, List.of(53))
         .script(1)
         .apply(task);
   }
@@ -101,6 +102,30 @@ class EgressTableTest {
       }
     }
     return reached;
+  }
+
+  @Test
+  void publicExcludesThePrefixesOnTheNodesLinks() throws IOException {
+    Path node = scratch.make("node");
+    ScratchNamespaces.ip(
+        node,
+        "link add lan up type veth peer name other",
+        "address add 2001:db8:1:2ff::9/56 dev lan nodad",
+        "address add fd00::9/64 dev lan nodad");
+    readPrefixes(node);
+    assertEquals(Set.of("2001:db8:1:200::/56"), onLink);
+    allow(false, "public");
+    assertEquals(List.of("192.0.2.1", "2001:db8::1"), reached(80));
+
+    ScratchNamespaces.ip(node, "address add 2001:db8::9/128 dev lan nodad"); // as by DHCPv6
+    readPrefixes(node);
+    allow(false, "public", "[2001:db8::1]:81/udp");
+    assertEquals(List.of("192.0.2.1"), reached(80));
+    assertEquals(List.of("192.0.2.1", "2001:db8::1"), reached(81));
+  }
+
+  private void readPrefixes(Path node) throws IOException {
+    onLink = Netns.callIo(node, () -> LinkPrefixes.read(Path.of("/proc/thread-self/net/if_inet6")));
   }
 
   @Test
