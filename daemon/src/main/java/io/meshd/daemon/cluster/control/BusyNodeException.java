@@ -21,7 +21,7 @@ public final class BusyNodeException extends IOException {
    */
   static boolean isLikely(IOException error) {
     // The JDK names a ConnectException as the cause of this one.
-    boolean likely = error instanceof HttpTimeoutException;
+    boolean likely = error instanceof HttpTimeoutException || error instanceof BusyNodeException;
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException) {
         return likely;

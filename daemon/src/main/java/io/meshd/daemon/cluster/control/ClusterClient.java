@@ -16,19 +16,20 @@ import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +41,18 @@ import org.jspecify.annotations.Nullable;
  * session (RFC 8446, 2.2); both are refused once that certificate has expired. So after a renewal
  * new calls use a new HTTP client, which shares neither connections nor sessions with the old one.
  *
+ * <p>A pooled connection dies silently when a firewall on the path forgets it. So a GET that has no
+ * response after five seconds is also sent on a new connection, and the first response counts. A
+ * call that is slow by design, or must not run twice, uses {@link #sendDedicated}.
+ *
  * <p>Callers give time limits for a fast link, and this class extends them by the round trip to the
  * node ({@link ControlRoundTrips}).
  */
 public final class ClusterClient implements AutoCloseable {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final Duration REPEAT_AFTER = Duration.ofSeconds(5);
+  private static final Duration BODY_SILENCE = Duration.ofSeconds(30);
 
   /** Round trips of a request on a new connection: TCP, TLS and HTTP. */
   public static final int REQUEST_TRIPS = 3;
@@ -54,9 +60,11 @@ public final class ClusterClient implements AutoCloseable {
   private final ControlRoundTrips roundTrips = new ControlRoundTrips();
   private final Supplier<Object> certificate;
   private final TlsDialer dialer;
+  private final Duration repeatAfter;
+  private final Set<Socket> dedicated = Collections.newSetFromMap(new WeakHashMap<>());
   private Connections current;
 
-  /** The client from before the last renewal, whose calls may still run. */
+  /** The client from before the last replacement, whose calls may still run. */
   private @Nullable Connections previous;
 
   private boolean closed;
@@ -66,11 +74,15 @@ public final class ClusterClient implements AutoCloseable {
 
   /** {@code certificate}: what new connections present; a change makes a new HTTP client. */
   ClusterClient(Supplier<SSLContext> contexts, Supplier<Object> certificate) {
-    this(new TlsDialer(contexts, CONNECT_LIMIT, TlsDialer.HANDSHAKE_LIMIT), certificate);
+    this(
+        new TlsDialer(contexts, CONNECT_LIMIT, TlsDialer.HANDSHAKE_LIMIT),
+        REPEAT_AFTER,
+        certificate);
   }
 
   /** The same with other limits, for machines where a handshake takes seconds. */
-  ClusterClient(TlsDialer dialer, Supplier<Object> certificate) {
+  ClusterClient(TlsDialer dialer, Duration repeatAfter, Supplier<Object> certificate) {
+    this.repeatAfter = repeatAfter;
     this.certificate = certificate;
     this.dialer = dialer;
     this.current = connections(certificate.get());
@@ -113,14 +125,19 @@ public final class ClusterClient implements AutoCloseable {
     return roundTrips.to(address);
   }
 
+  private synchronized void replaceConnections(Object presented) {
+    Connections next = connections(presented);
+    if (previous != null) {
+      previous.clients.values().forEach(HttpClient::shutdown);
+    }
+    previous = current;
+    current = next;
+  }
+
   private synchronized HttpClient http(RoundTrip link) {
     Object now = certificate.get();
     if (!closed && !now.equals(current.certificate)) {
-      if (previous != null) {
-        previous.clients.values().forEach(HttpClient::shutdown);
-      }
-      previous = current;
-      current = connections(now);
+      replaceConnections(now);
     }
     // The limit doubles, so that there are few clients. The usual one has a second to spare.
     Duration limit = dialer.connectLimit();
@@ -149,7 +166,7 @@ public final class ClusterClient implements AutoCloseable {
     HttpRequest request =
         request(address, method, target, headers, body, link.extend(limit, REQUEST_TRIPS));
     try {
-      return http(link).send(request, HttpResponse.BodyHandlers.ofInputStream());
+      return method.equals("GET") ? sendWhile(() -> true, request) : pooled(http(link), request);
     } catch (HttpConnectTimeoutException e) {
       roundTrips.timedOut(address);
       throw e;
@@ -165,23 +182,77 @@ public final class ClusterClient implements AutoCloseable {
    */
   HttpResponse<InputStream> sendWhile(BooleanSupplier worthWaiting, HttpRequest request)
       throws IOException, InterruptedException {
-    CompletableFuture<HttpResponse<InputStream>> answer =
-        http(roundTrip(request.uri().getAuthority()))
-            .sendAsync(request, HttpResponse.BodyHandlers.ofInputStream());
-    try {
-      while (worthWaiting.getAsBoolean()) {
-        try {
-          return answer.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException _) {
-          // no response yet
-        } catch (ExecutionException e) {
-          throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-        }
+    RoundTrip link = roundTrip(request.uri().getAuthority());
+    HttpClient pool = http(link);
+    try (PendingResponse response = new PendingResponse()) {
+      if (request.method().equals("GET")) {
+        response.start(() -> getOrRepeat(pool, request));
+        response.startSpare(
+            () -> {
+              Thread.sleep(link.extend(repeatAfter, REQUEST_TRIPS));
+              return repeat(pool, request);
+            });
+      } else {
+        response.start(() -> pooled(pool, request));
       }
-    } finally {
-      answer.cancel(true);
+      return response.await(worthWaiting);
     }
-    throw new IOException("request abandoned because the leader changed");
+  }
+
+  /**
+   * Sends a GET like {@link #sendWhile}, but only once, and as a {@link DedicatedGet}: for a
+   * response that is slow to begin, or may pause.
+   */
+  HttpResponse<InputStream> sendDedicated(BooleanSupplier worthWaiting, HttpRequest request)
+      throws IOException, InterruptedException {
+    try (PendingResponse response = new PendingResponse()) {
+      response.start(() -> dedicated(request));
+      return response.await(worthWaiting);
+    }
+  }
+
+  private NodeResponse dedicated(HttpRequest request) throws IOException {
+    Socket tcp = new Socket();
+    synchronized (this) {
+      if (closed) {
+        throw new IOException("the client is closed");
+      }
+      dedicated.add(tcp);
+    }
+    return DedicatedGet.send(tcp, dial(tcp, request.uri().getAuthority(), TlsDialer.HTTP), request);
+  }
+
+  private static NodeResponse pooled(HttpClient pool, HttpRequest request)
+      throws IOException, InterruptedException {
+    HttpResponse<InputStream> answer =
+        pool.send(request, HttpResponse.BodyHandlers.ofInputStream());
+    return NodeResponse.of(answer, TimedBody.of(answer.body(), BODY_SILENCE));
+  }
+
+  /** The JDK repeats a GET once after a reset, but may take another dead connection for that. */
+  private NodeResponse getOrRepeat(HttpClient pool, HttpRequest request)
+      throws IOException, InterruptedException {
+    try {
+      return pooled(pool, request);
+    } catch (HttpTimeoutException | SSLHandshakeException e) {
+      throw e;
+    } catch (IOException e) {
+      if (!BusyNodeException.isLikely(e)) {
+        throw e;
+      }
+      return repeat(pool, request);
+    }
+  }
+
+  /** If a new connection does better than one of the pool, its others are probably dead too. */
+  private NodeResponse repeat(HttpClient pool, HttpRequest request) throws IOException {
+    NodeResponse response = dedicated(request);
+    synchronized (this) {
+      if (!closed && current.clients.containsValue(pool)) {
+        replaceConnections(current.certificate);
+      }
+    }
+    return response;
   }
 
   /** A request with the parameters of {@link #send}. */
@@ -292,6 +363,13 @@ public final class ClusterClient implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    for (Socket tcp : dedicated) {
+      try {
+        tcp.close();
+      } catch (IOException _) {
+        // The descriptor is released all the same.
+      }
+    }
     current.clients.values().forEach(HttpClient::shutdownNow);
     if (previous != null) {
       previous.clients.values().forEach(HttpClient::shutdownNow);

@@ -17,11 +17,13 @@ import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -77,6 +79,10 @@ public final class LeaderForwarder {
 
   /** The same for doctor, which takes longer with slow links or many nodes. */
   private static final Duration DOCTOR_LIMIT = Duration.ofMinutes(10);
+
+  /** Reads whose response is slow to begin, or may pause for any time. */
+  private static final Set<String> SLOW_PATHS =
+      Set.of(Paths.DOCTOR, Paths.TRACE, Paths.FLOWS, Paths.DROPS);
 
   /** How long a former leader may still take to answer after another one was elected. */
   private static final long FORMER_LEADER_NANOS = Duration.ofSeconds(1).toNanos();
@@ -168,16 +174,18 @@ public final class LeaderForwarder {
         boolean change = !exchange.method().equals("GET");
         BooleanSupplier worthWaiting =
             () -> mayLead.getAsBoolean() && (change || !watch.isSilent());
+        HttpRequest request =
+            ClusterClient.request(
+                manager,
+                exchange.method(),
+                target(exchange),
+                headers,
+                exchange.body(),
+                exchange.path().equals(Paths.DOCTOR) ? DOCTOR_LIMIT : LIMIT);
         HttpResponse<InputStream> answer =
-            client.sendWhile(
-                worthWaiting,
-                ClusterClient.request(
-                    manager,
-                    exchange.method(),
-                    target(exchange),
-                    headers,
-                    exchange.body(),
-                    exchange.path().equals(Paths.DOCTOR) ? DOCTOR_LIMIT : LIMIT));
+            !change && mayPause(exchange.path())
+                ? client.sendDedicated(worthWaiting, request)
+                : client.sendWhile(worthWaiting, request);
         if (answer.statusCode() == NOT_LEADER) {
           discard(answer);
           continue;
@@ -201,6 +209,10 @@ public final class LeaderForwarder {
       }
     }
     return false;
+  }
+
+  private static boolean mayPause(String path) {
+    return SLOW_PATHS.contains(path) || path.endsWith("/logs");
   }
 
   /** Stops waiting once another manager leads: a cut-off leader answers only after its timeout. */

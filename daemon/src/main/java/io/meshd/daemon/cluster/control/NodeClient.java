@@ -28,7 +28,7 @@ public final class NodeClient {
    * @param name its hostname, for errors
    * @param address host:port of its :2377
    * @param target path and query
-   * @param limit time until the answer's head has arrived
+   * @param limit time until the answer's head has arrived; see {@link NodeReader#get}
    * @throws ApiException the node's own refusal
    * @throws SSLPeerUnverifiedException if another node responds there
    * @throws IOException with a complete sentence when the node cannot be reached; a {@link
@@ -38,7 +38,7 @@ public final class NodeClient {
       throws IOException, InterruptedException {
     HttpResponse<InputStream> answer;
     try {
-      answer = client.send(address, "GET", target, Map.of(), new byte[0], limit);
+      answer = get(address, target, limit);
     } catch (IOException e) {
       String message = "node " + name + " does not respond: " + ErrorText.of(e);
       if (BusyNodeException.isLikely(e)) {
@@ -56,6 +56,16 @@ public final class NodeClient {
       throw new ApiException(answer.statusCode(), ErrorText.of(answer));
     }
     return answer.body();
+  }
+
+  private HttpResponse<InputStream> get(String address, String target, Duration limit)
+      throws IOException, InterruptedException {
+    if (limit.compareTo(NodeReader.LIMIT) <= 0) {
+      return client.send(address, "GET", target, Map.of(), new byte[0], limit);
+    }
+    Duration onLink = client.roundTrip(address).extend(limit, ClusterClient.REQUEST_TRIPS);
+    return client.sendDedicated(
+        () -> true, ClusterClient.request(address, "GET", target, Map.of(), new byte[0], onLink));
   }
 
   /** Whether that very node responds at the address, even if with a refusal. */

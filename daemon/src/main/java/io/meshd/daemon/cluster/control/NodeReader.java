@@ -14,10 +14,15 @@ public interface NodeReader {
   /** Time until the head of an ordinary answer has arrived. */
   Duration LIMIT = Duration.ofSeconds(10);
 
+  /** The same for a stream. */
+  Duration STREAM_LIMIT = Duration.ofSeconds(15);
+
   /**
    * Sends a GET request and returns the response's body as a stream. Closing it aborts the call.
    *
-   * @param limit time until the answer's head has arrived
+   * @param limit time until the answer's head has arrived. Up to {@link #LIMIT}, the request uses a
+   *     pooled connection and may be sent twice. A slower one is sent once, on a connection of its
+   *     own, and its body may pause for any time
    * @throws IOException with a complete sentence when the node does not answer, or responds with an
    *     error, which is then the cause
    */

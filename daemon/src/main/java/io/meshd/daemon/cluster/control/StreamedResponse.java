@@ -37,7 +37,7 @@ public final class StreamedResponse {
   public <Q> boolean read(NodeRecord node, NodeCall<Q> call, Q request, Reader reader)
       throws IOException, InterruptedException {
     AtomicBoolean down = new AtomicBoolean();
-    try (InputStream answer = call.open(nodes, node, request, NodeReader.LIMIT)) {
+    try (InputStream answer = call.open(nodes, node, request, NodeReader.STREAM_LIMIT)) {
       Thread watch =
           Thread.ofVirtual()
               .name("answer-of-" + node.hostname())

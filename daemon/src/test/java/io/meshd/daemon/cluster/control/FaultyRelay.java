@@ -20,6 +20,7 @@ final class FaultyRelay implements AutoCloseable {
   private final int target;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private final AtomicInteger refusals = new AtomicInteger();
+  private final List<Socket> forgotten = new CopyOnWriteArrayList<>();
   private volatile boolean frozen;
 
   /** {@code target}: host:port on loopback. */
@@ -35,6 +36,11 @@ final class FaultyRelay implements AutoCloseable {
 
   void freeze() {
     frozen = true;
+  }
+
+  /** Lets nothing through on the open connections, as a firewall does after its restart. */
+  void forget() {
+    forgotten.addAll(sockets);
   }
 
   /** Resets the next {@code count} connections once the client has begun its handshake. */
@@ -76,7 +82,7 @@ final class FaultyRelay implements AutoCloseable {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
-        if (!frozen) {
+        if (!frozen && !forgotten.contains(from)) {
           out.write(bytes, 0, count);
         }
       }

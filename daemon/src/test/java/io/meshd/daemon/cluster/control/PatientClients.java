@@ -24,7 +24,7 @@ final class PatientClients {
   }
 
   static ClusterClient of(Supplier<SSLContext> contexts, Supplier<Object> certificate) {
-    return new ClusterClient(new TlsDialer(contexts, LIMIT, LIMIT), certificate);
+    return new ClusterClient(new TlsDialer(contexts, LIMIT, LIMIT), LIMIT, certificate);
   }
 
   static RemoteReports reports(ManagerAddresses managers, ClusterClient client) {
