@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * those of the last one.
  */
 final class LogPosition {
+  /** When the first response began, by this node's clock. */
+  private @Nullable Instant opened;
+
   /** The last line's time by its node's clock; null before the first line. */
   private @Nullable Instant time;
 
@@ -22,7 +25,24 @@ final class LogPosition {
   /** Returns the request for the rest of the log. */
   LogRequest rest(LogRequest request) {
     repeated = lines;
-    return time == null ? request : request.from(time);
+    if (time != null) {
+      return request.from(time);
+    }
+    if (opened == null) {
+      return request;
+    }
+    // Without a line so far, the tail must not cut off what was written meanwhile.
+    Instant since = request.selection().since();
+    return request.selection().tail() == 0 && (since == null || since.isBefore(opened))
+        ? request.from(opened)
+        : request.withAllLines();
+  }
+
+  /** Notes that the node has begun a response. */
+  void opened() {
+    if (opened == null) {
+      opened = Instant.now();
+    }
   }
 
   /** Advances by a line, and returns false if the line was copied before. */

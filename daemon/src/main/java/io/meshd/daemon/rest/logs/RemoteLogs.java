@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.logs;
 
+import com.google.common.base.Throwables;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
@@ -12,6 +13,8 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +29,9 @@ final class RemoteLogs {
 
   /** How long a node that has died may still be READY. */
   private static final Duration DETECTION = Duration.ofSeconds(5);
+
+  /** Most connections in a row that are replaced although they were lost right away. */
+  private static final int MAX_SHORT_LIVED = 3;
 
   private final NodeReader nodes;
 
@@ -54,17 +60,53 @@ final class RemoteLogs {
   void copy(
       NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
       throws IOException, InterruptedException {
-    if (!copyWhileUp(node, taskId, request, sink, leader)) {
+    if (!copyWhileUp(node, taskId, request, new LogPosition(), sink, leader)) {
       throw new IOException(unavailable(node));
     }
   }
 
-  /** Copies a log until it ends, or returns false when its node goes down before. */
+  /**
+   * Copies a log until it ends, or returns false when its node goes down before. A followed log is
+   * reopened from its position when its connection is reset or times out.
+   */
   private boolean copyWhileUp(
-      NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+      NodeRecord node,
+      String taskId,
+      LogRequest request,
+      LogPosition position,
+      TaskLogs.LogSink sink,
+      Proposer leader)
       throws IOException, InterruptedException {
-    TaskLogs.Selection wanted = request.selection();
+    int shortLived = 0;
+    while (true) {
+      long began = System.nanoTime();
+      try {
+        return copyOnce(node, taskId, position.rest(request).selection(), position, sink, leader);
+      } catch (IOException e) {
+        shortLived = System.nanoTime() - began < DETECTION.toNanos() ? shortLived + 1 : 0;
+        if (!request.selection().follow() || !isLostConnection(e) || shortLived > MAX_SHORT_LIVED) {
+          throw e;
+        }
+      }
+      Thread.sleep(POLL);
+    }
+  }
 
+  /** A node that cannot read the log closes the connection instead, and would do so again. */
+  private static boolean isLostConnection(IOException error) {
+    return Throwables.getCausalChain(error).stream()
+        .anyMatch(
+            cause -> cause instanceof SocketException && !(cause instanceof ConnectException));
+  }
+
+  private boolean copyOnce(
+      NodeRecord node,
+      String taskId,
+      TaskLogs.Selection wanted,
+      LogPosition position,
+      TaskLogs.LogSink sink,
+      Proposer leader)
+      throws IOException, InterruptedException {
     try {
       return new StreamedResponse(nodes, leader)
           .read(
@@ -72,10 +114,13 @@ final class RemoteLogs {
               CALL,
               new Asked(taskId, wanted),
               answer -> {
+                position.opened();
                 for (TaskLogs.Line line = LineFrames.read(answer, node.hostname(), wanted);
                     line != null;
                     line = LineFrames.read(answer, node.hostname(), wanted)) {
-                  sink.line(line);
+                  if (position.advance(line)) {
+                    sink.line(line);
+                  }
                 }
               });
     } catch (IOException e) {
@@ -93,16 +138,10 @@ final class RemoteLogs {
   void follow(TaskRecord task, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
       throws IOException, InterruptedException {
     LogPosition position = new LogPosition();
-    TaskLogs.LogSink newLines =
-        line -> {
-          if (position.advance(line)) {
-            sink.line(line);
-          }
-        };
     NodeRecord node = awaitNode(task, request, leader);
     while (node != null) {
       try {
-        boolean ended = copyWhileUp(node, task.id(), position.rest(request), newLines, leader);
+        boolean ended = copyWhileUp(node, task.id(), request, position, sink, leader);
         if (ended && !isAway(task, leader, Duration.ZERO)) {
           return;
         }

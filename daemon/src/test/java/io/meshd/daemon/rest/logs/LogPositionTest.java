@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.logs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.tasks.runtime.TaskLogs;
@@ -25,6 +26,16 @@ final class LogPositionTest {
   @Test
   void beginsAsAsked() {
     assertEquals(ALL, position.rest(ALL));
+  }
+
+  @Test
+  void tailDoesNotApplyToLinesAfterTheFirstResponse() {
+    position.opened();
+    assertEquals(ALL.withAllLines(), position.rest(ALL));
+    LogRequest onlyNew = new LogRequest(true, true, ALL.selection().withTail(0));
+    TaskLogs.Selection rest = position.rest(onlyNew).selection();
+    assertEquals(-1, rest.tail());
+    assertNotNull(rest.since());
   }
 
   @Test

@@ -1,0 +1,83 @@
+package io.meshd.testcluster.faults;
+
+import static io.meshd.testcluster.harness.CommandWait.await;
+import static java.util.stream.Collectors.joining;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.ServiceCommands;
+import io.meshd.testcluster.harness.Task;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A stateful firewall restarts, and drops the packets of the connections that were open. */
+final class FirewallRestartTest {
+  @Test
+  void followedLogsLoseAndRepeatNoLine() throws IOException {
+    try (Cluster cluster = Cluster.up(FirewallRestartTest.class, "--nodes", "2")) {
+      ServiceCommands services = new ServiceCommands(cluster);
+      services.create(
+          "clock",
+          List.of("--constraint=node.hostname==n2"),
+          "sh",
+          "-c",
+          "i=0; while :; do echo $i; i=$((i+1)); sleep 0.2; done");
+      Task task = services.awaitTask("clock");
+      Path ofService = cluster.state().resolve("service.log");
+      Path ofTask = cluster.state().resolve("task.log");
+      List<Process> followers =
+          List.of(follow(cluster, "clock", ofService), follow(cluster, task.id(), ofTask));
+      try {
+        await().until(() -> lines(ofService).size() > 1 && lines(ofTask).size() > 1);
+        forgetConnectionsToN2(cluster);
+        long written = cluster.meshctl("n1", List.of("service", "logs", "clock")).lines().count();
+        for (Path log : List.of(ofService, ofTask)) {
+          await().until(() -> lines(log).size() > written + 1 || !allAlive(followers));
+          List<String> lines = lines(log);
+          assertEquals(IntStream.range(0, lines.size()).mapToObj("%d"::formatted).toList(), lines);
+          assertTrue(allAlive(followers));
+        }
+      } finally {
+        followers.forEach(Process::destroy);
+      }
+    }
+  }
+
+  private static Process follow(Cluster cluster, String name, Path output) {
+    return cluster.background(output, "n1", "meshctl", "service", "logs", "--raw", "-f", name);
+  }
+
+  private static boolean allAlive(List<Process> processes) {
+    return processes.stream().allMatch(Process::isAlive);
+  }
+
+  /** Without a last line that is still being written. */
+  private static List<String> lines(Path log) throws IOException {
+    String text = Files.readString(log);
+    return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
+  }
+
+  private static void forgetConnectionsToN2(Cluster cluster) {
+    String ports =
+        cluster
+            .sh("n1", "ss -Htn state established dst " + Cluster.address("n2") + ":2377")
+            .lines()
+            .map(line -> line.strip().split("\\s+", -1)[2].replaceFirst(".*:", ""))
+            .collect(joining(","));
+    cluster.sh(
+        "n2",
+        """
+        nft 'add table inet wall
+          add chain inet wall received { type filter hook input priority 0; }
+          add chain inet wall sent { type filter hook output priority 0; }
+          add rule inet wall received tcp sport { %1$s } tcp dport 2377 drop
+          add rule inet wall sent tcp sport 2377 tcp dport { %1$s } drop'
+        """
+            .formatted(ports));
+  }
+}
