@@ -94,7 +94,7 @@ final class LogCompactor implements AutoCloseable {
   private void capture() {
     try {
       start(CapturedSnapshot.of(raft, machine));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       failed(e);
     }
   }

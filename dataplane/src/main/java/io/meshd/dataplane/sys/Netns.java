@@ -66,7 +66,7 @@ public final class Netns {
               enter(netns);
               return task.call();
             });
-    Thread thread = Thread.ofPlatform().daemon().name("netns-" + netns.getFileName()).start(result);
+    Thread thread = ThreadShortage.start("netns-" + netns.getFileName(), result);
     thread.join(); // the namespace may be deleted afterwards
     try {
       return result.get();
@@ -142,8 +142,7 @@ public final class Netns {
    */
   private static int inNewThread(IntSupplier work) throws InterruptedException {
     int[] result = {-Errno.EIO};
-    Thread thread =
-        Thread.ofPlatform().daemon().name("netns-new").start(() -> result[0] = work.getAsInt());
+    Thread thread = ThreadShortage.start("netns-new", () -> result[0] = work.getAsInt());
     thread.join();
     return result[0];
   }

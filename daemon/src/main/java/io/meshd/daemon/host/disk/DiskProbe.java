@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.disk;
 
 import io.meshd.dataplane.sys.PrivateFiles;
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -43,7 +44,7 @@ public final class DiskProbe {
     }
     if (!writing && (requested || !failure.isEmpty()) && elapsed > INTERVAL.toNanos()) {
       // On a hung disk, a virtual thread would block its carrier.
-      Thread.ofPlatform().daemon().name("disk-probe").start(() -> finish(tryWrite(directory)));
+      ThreadShortage.runEventually("disk-probe", () -> finish(tryWrite(directory)));
       began = System.nanoTime();
       requested = false;
       writing = true;

@@ -46,7 +46,11 @@ public final class DiskThreads {
       return operation.call();
     }
     FutureTask<T> task = new FutureTask<>(operation::call);
-    POOL.execute(task);
+    try {
+      POOL.execute(task);
+    } catch (OutOfMemoryError _) {
+      task.run(); // without a thread to spare, the caller may hold a lock and should not wait
+    }
     try {
       return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(task));
     } catch (ExecutionException e) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.dataplane.sys.ThreadShortage;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -24,7 +25,7 @@ public final class LatestWrite {
       if (running) {
         return;
       }
-      DiskThreads.POOL.execute(() -> drain(done));
+      ThreadShortage.runEventually(DiskThreads.POOL, () -> drain(done));
       running = true;
     }
     var _ = Uninterruptibles.awaitUninterruptibly(done, WAIT);

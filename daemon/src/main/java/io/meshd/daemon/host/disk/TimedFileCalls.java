@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.disk;
 
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -54,7 +55,7 @@ public final class TimedFileCalls<T> {
                 running.remove(key);
               }
             });
-    DiskThreads.POOL.execute(task);
+    ThreadShortage.runEventually(DiskThreads.POOL, task);
     return task;
   }
 }

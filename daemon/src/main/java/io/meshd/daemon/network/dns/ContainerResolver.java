@@ -3,6 +3,7 @@ package io.meshd.daemon.network.dns;
 import io.meshd.daemon.host.firewall.ConntrackTable;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.ThreadShortage;
 import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,10 +77,7 @@ final class ContainerResolver {
    */
   void start(boolean joining) {
     if (!open()) {
-      Thread.ofPlatform()
-          .daemon()
-          .name("names-container")
-          .start(() -> openLater(joining ? FAST_POLLS : 0));
+      ThreadShortage.runEventually("names-container", () -> openLater(joining ? FAST_POLLS : 0));
     }
   }
 

@@ -251,7 +251,7 @@ final class ContainerTask extends ManagedTask {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // closed, or stopped before it started
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       Failures.record("task " + task().name(), e);
       end(Phase.FAILED, "internal error, see the meshd log", null);
     }
@@ -261,7 +261,7 @@ final class ContainerTask extends ManagedTask {
   private void followDespiteBugs() throws InterruptedException {
     try {
       follow();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       if (stored().hasProcessExited()) {
         throw e;
       }

@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import io.meshd.api.http.BulkInput;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -103,7 +104,7 @@ final class ExecOutput extends BulkInput {
       if (count == 0) { // nobody can write any more, or nothing is left
         over = true;
         Libc.close(command);
-        Thread.ofPlatform().daemon().name("exec-rest").start(this::dropRest);
+        ThreadShortage.runEventually("exec-rest", this::dropRest);
         return -1;
       }
       if (left > 0) {

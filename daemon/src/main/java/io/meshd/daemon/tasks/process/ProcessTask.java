@@ -146,7 +146,7 @@ final class ProcessTask extends ManagedTask {
       shim = launcher.launch(stored(), folder, interfaces.netns(task()), group);
     } catch (IOException e) {
       change(stored().to(Phase.FAILED, "starting", NOT_STARTED + messageOf(e)));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       Failures.record("a task of service " + task().serviceName(), e);
       change(stored().to(Phase.FAILED, "starting", NOT_STARTED + e));
     }

@@ -4,6 +4,7 @@ import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
 import io.meshd.dataplane.sys.Spawn;
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +50,7 @@ final class TaskNamespaces {
    * zombie. To be called when that end is near, as a waiting thread takes 100 KB.
    */
   static void reap(int process) {
-    Thread.ofPlatform().daemon().name("task-reaper").start(() -> Libc.waitpid(process));
+    ThreadShortage.runEventually("task-reaper", () -> Libc.waitpid(process));
   }
 
   /** Binds the files of a running task again, see {@link TaskFiles#bind}. */

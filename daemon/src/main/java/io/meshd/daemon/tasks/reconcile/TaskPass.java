@@ -209,9 +209,10 @@ final class TaskPass {
             && netns != null
             && !tasks.attachesInterfaces(task.id())
             && attachTaps(task, netns, state);
-    boolean first = connected.add(task.id());
+    boolean first = !connected.contains(task.id());
     if (first || opened) {
       tasks.connect(task.id());
+      connected.add(task.id()); // not earlier: a pass that fails above must be repeated
     }
     if (opened && !first) {
       replyPaths.forget(task.id()); // somebody has deleted a device, and its routes with it

@@ -6,6 +6,7 @@ import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -68,7 +69,7 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
               CorruptFileFindings.report(dataDir, notes);
               return notes.findings();
             });
-    Thread.ofPlatform().daemon().name("doctor-disk").start(measurement);
+    ThreadShortage.runEventually("doctor-disk", measurement);
     return measurement;
   }
 

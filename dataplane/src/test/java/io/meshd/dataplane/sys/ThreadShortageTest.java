@@ -1,0 +1,29 @@
+package io.meshd.dataplane.sys;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** {@code ProcessLimitTest} has a whole node at its limit. */
+@Timeout(300)
+final class ThreadShortageTest {
+  /** More than a process can map, so the JDK fails as it does without a process ID. */
+  private static final long REFUSED_STACK = 1L << 60;
+
+  @Test
+  void refusedWorkRunsOnceThereIsAThread() throws InterruptedException {
+    AtomicInteger attempts = new AtomicInteger();
+    CountDownLatch done = new CountDownLatch(1);
+    ThreadShortage.runEventually(
+        work ->
+            Thread.ofPlatform()
+                .stackSize(attempts.incrementAndGet() < 3 ? REFUSED_STACK : 0)
+                .start(work),
+        done::countDown);
+    done.await();
+    assertEquals(3, attempts.get());
+  }
+}
