@@ -82,7 +82,7 @@ public final class LeaderForwarder {
 
   /** Reads whose response is slow to begin, or may pause for any time. */
   private static final Set<String> SLOW_PATHS =
-      Set.of(Paths.DOCTOR, Paths.TRACE, Paths.FLOWS, Paths.DROPS);
+      Set.of(Paths.DOCTOR, Paths.TRACE, Paths.FLOWS, Paths.DROPS, Paths.PACKETS);
 
   /** How long a former leader may still take to answer after another one was elected. */
   private static final long FORMER_LEADER_NANOS = Duration.ofSeconds(1).toNanos();
