@@ -225,6 +225,7 @@ class UpgradeTest {
       assertTrue(result.endsWith(" requests, 0 failed"), result);
       connections.assertNoneBroke();
       assertReleasedMetricsExist(nodes);
+      workload.assertVolumeWaitHasNoLimit();
       workload.assertReleasedMeshctlWorks();
     }
   }

@@ -158,6 +158,10 @@ final class UpgradeWorkload {
     return all.stream().map(address -> address.replaceFirst("/.*", "")).toList();
   }
 
+  void assertVolumeWaitHasNoLimit() {
+    assertEquals("", ask("n1", "/swarm").at("/Spec/VolumeWait").asText());
+  }
+
   private JsonNode ask(String node, String path) {
     return new NodeApi(cluster.state(), node).get(path);
   }
@@ -168,6 +172,8 @@ final class UpgradeWorkload {
     for (String node : nodes.managers()) {
       API_PATHS.forEach(path -> addLines(lines, node + path, ask(node, path)));
     }
+    // 0.8's default of five minutes becomes no limit once all managers are upgraded.
+    lines.removeIf(line -> line.endsWith("/Spec/VolumeWait = 300000000000"));
     return lines;
   }
 
