@@ -14,7 +14,7 @@ public enum FlowCarrier {
   ENCRYPTED("by meshd, because the network is encrypted"),
   GATEWAY("by meshd, because one end of the flow is the network's gateway"),
   FOREIGN("by meshd, because one end of the flow has an address outside the network"),
-  STAND_IN("by meshd, because the client appears with the node's stand-in address"),
+
   MAP_FULL("by meshd, because a map of the eBPF fast path is full"),
   IPSEC("by meshd, because an IPsec policy covers the traffic between nodes"),
   CORRUPT("by meshd, because packets of the eBPF fast path do not arrive intact at the other node"),

@@ -180,25 +180,30 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
   }
 
   /**
-   * Published ports that keep the client's address. A node sends to the target with the client's
-   * address as source, from a port of its {@link PortSlice}. The target's replies go to its
-   * gateway; the switch sends them to the node whose slice has their destination port.
+   * The sources outside the network that nodes may use for published ports. A node sends to a
+   * target with a client's address from a port of its {@link PortSlice}, and to any endpoint with
+   * one of its aliases. Replies go to the gateway; the switch sends them to the node that has the
+   * alias, or else the slice.
    *
    * @param slices the slice of each node that has an address on the network, this node included
-   * @param standIns the nodes' addresses on the network, by their stand-in addresses, which they
-   *     may use with any port
+   * @param aliases the nodes' addresses on the network, by further addresses that only they use: on
+   *     the ingress network, and their stand-ins
    */
   public record Preserved(
       List<PreservedTarget> targets,
       List<NodeSlice> slices,
-      Map<Ipv4Address, Ipv4Address> standIns) {
+      Map<Ipv4Address, Ipv4Address> aliases) {
     public Preserved {
       targets = List.copyOf(targets);
       slices = List.copyOf(slices);
-      standIns = Map.copyOf(standIns);
+      aliases = Map.copyOf(aliases);
     }
 
     public static final Preserved NONE = new Preserved(List.of(), List.of(), Map.of());
+
+    public boolean isEmpty() {
+      return targets.isEmpty() && aliases.isEmpty();
+    }
   }
 
   /**

@@ -140,7 +140,7 @@ class FastPathPeersTest {
     other.preserve(preserved);
     start();
     assertEquals(List.of(FlowCarrier.KERNEL, FlowCarrier.KERNEL), carriers(CLIENT, slice.first()));
-    assertEquals(List.of(FlowCarrier.STAND_IN, FlowCarrier.STAND_IN), carriers(STAND_IN, 9));
+    assertEquals(List.of(FlowCarrier.KERNEL, FlowCarrier.KERNEL), carriers(STAND_IN, 9));
 
     exchange(servers, slice.first());
     for (TestNode each : List.of(entry, other)) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   short:  [published:]target[/protocol]          8080:80/udp   8000-8002:80-82   80
  *   long:   published=8080,target=80[,protocol=udp][,mode=host][,ip=10.0.0.1]
- *             [,client-address=snat|proxy-v2|preserve|preserve-strict]
+ *             [,client-address=snat|overlay|proxy-v2|preserve|preserve-strict]
  *             [,allow=203.0.113.0/24]...
  *             [,floating-ip=192.0.2.50]...
  * </pre>
@@ -104,10 +104,10 @@ public record PublishSpec(List<PortConfig> ports) {
 
   private static String clientAddress(String value) {
     return switch (value) {
-      case "snat", "proxy-v2", "preserve", "preserve-strict" -> value;
+      case "snat", "overlay", "proxy-v2", "preserve", "preserve-strict" -> value;
       default ->
           throw new IllegalArgumentException(
-              "invalid client-address value (%s): must be 'snat', 'proxy-v2', 'preserve' or 'preserve-strict'"
+              "invalid client-address value (%s): must be 'snat', 'overlay', 'proxy-v2', 'preserve' or 'preserve-strict'"
                   .formatted(value));
     };
   }

@@ -70,6 +70,7 @@ public enum FindingCode implements ApiEnum {
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),
   SUBNET_FULL("An overlay has no free address"),
   NO_SLICE("A node has no source ports for clients' addresses"),
+  OVERLAY_SOURCE("Clients of a published port pass for members of an overlay"),
   IMAGES_DIFFER("A service runs different images under one name"),
   SUBNET_OVERLAP("An overlay's subnet overlaps with a route of the node"),
 

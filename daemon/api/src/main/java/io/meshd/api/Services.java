@@ -589,9 +589,10 @@ public final class Services {
    * @param publishedPort null or 0 to allocate one
    * @param hostIp meshd's own field: the only address of each node to listen on; null for all
    * @param clientAddress meshd's own field: the client address that a task sees. snat (default):
-   *     the node's. proxy-v2 (TCP): the node's, with the client's in a header before the first
-   *     byte. preserve: the client's where possible; else a stand-in, and the reason is counted.
-   *     preserve-strict: refuses the client instead
+   *     the node's on the ingress network. overlay: the node's on the task's overlay. proxy-v2
+   *     (TCP): as snat, with the client's in a header before the first byte. preserve: the client's
+   *     where possible; else a stand-in, and the reason is counted. preserve-strict: refuses the
+   *     client instead
    * @param allow meshd's own field: the clients that may connect, as addresses or subnets (CIDR);
    *     null for all
    * @param floatingIps meshd's own field: addresses that one live node holds for this port

@@ -283,12 +283,13 @@ public final class Traces {
   /**
    * Answer to {@link Connect}; absent when the node does not publish the port.
    *
-   * @param mode snat, proxy-v2 or preserve
+   * @param mode snat, overlay, proxy-v2 or preserve
    * @param fallback counter's name, when a client address cannot be preserved
    * @param preservedFrom port from which the node connects with the client's address; 0 when it
    *     uses another address
    * @param targetPort of the chosen backend
    * @param standIn the source that the task sees in place of an external client's
+   * @param source the node's address that the task sees, unless that is on the task's overlay
    * @param refusal counter's name, when a strict port refuses the client
    * @param firewall the rule of DOCKER-USER that stands in the client's way
    * @param failure why real connections reach no task, although the port has backends
@@ -304,6 +305,7 @@ public final class Traces {
       @JsonProperty("Backends") List<Candidate> backends,
       @JsonProperty("TargetPort") int targetPort,
       @JsonProperty("StandIn") @Nullable StandIn standIn,
+      @JsonProperty("Source") @Nullable String source,
       @JsonProperty("Refusal") @Nullable String refusal,
       @JsonProperty("Firewall") @Nullable FirewallRule firewall,
       @JsonProperty("Failure") @Nullable String failure) {}

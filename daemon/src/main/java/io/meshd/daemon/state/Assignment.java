@@ -223,6 +223,7 @@ public record Assignment(
         null,
         null,
         null,
+        null,
         null);
   }
 

@@ -164,6 +164,9 @@ public final class CommandFormat {
   /** Slots that wait for their data, their moves, and nodes that report each source's kind. */
   public static final int HELD_SLOTS = 17;
 
+  /** Published ports that connect from the nodes' addresses on the ingress network. */
+  public static final int INGRESS_SOURCE = 17;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = HELD_SLOTS;
 

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param volumeHomes by slot; null for none
  * @param imagePulls those of the running update, by node ID; null for none
  * @param slotMoves by slot; null for none
+ * @param ingressSource true once its ports follow {@link IngressSource}; null before, as 0.8 stores
+ *     them
  */
 public record ServiceRecord(
     String id,
@@ -49,7 +51,8 @@ public record ServiceRecord(
     @Nullable Map<Long, List<Services.PortConfig>> earlierPorts,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> volumeHomes,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -251,6 +254,7 @@ public record ServiceRecord(
     public @Nullable Map<Long, VolumeHome> volumeHomes = ServiceRecord.this.volumeHomes;
     public @Nullable Map<String, ImagePull> imagePulls = ServiceRecord.this.imagePulls;
     public @Nullable Map<Long, SlotMove> slotMoves = ServiceRecord.this.slotMoves;
+    public @Nullable Boolean ingressSource = ServiceRecord.this.ingressSource;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -278,7 +282,8 @@ public record ServiceRecord(
           earlierPorts,
           volumeHomes,
           imagePulls,
-          slotMoves);
+          slotMoves,
+          ingressSource);
     }
   }
 

@@ -245,6 +245,14 @@ public final class ServiceSpecs {
     return ingress(port) && ("preserve".equals(port.clientAddress()) || preservesStrictly(port));
   }
 
+  /** Whether a task may have routes and a firewall of its own, as a VPN client does. */
+  public static boolean managesItsNetwork(Services.TaskSpec task) {
+    List<String> added = task.containerSpec().capabilityAdd();
+    var host = HostAccessCheck.host(task);
+    return (host != null && Boolean.TRUE.equals(host.privileged()))
+        || (added != null && added.stream().anyMatch(c -> c.matches("(?i)(CAP_)?(NET_ADMIN|ALL)")));
+  }
+
   /** Whether a port refuses external clients whose address it cannot preserve. */
   public static boolean preservesStrictly(Services.PortConfig port) {
     return "preserve-strict".equals(port.clientAddress());

@@ -78,6 +78,10 @@ public record SpecGate<V>(
                   CommandFormat.STAND_IN_ADDRESSES,
                   port -> ServiceSpecs.preservesStrictly(port) ? publishedPort(port) : null)
               .onAllNodes("a port with preserve-strict", _ -> true),
+          ofPort(
+              CommandFormat.INGRESS_SOURCE,
+              port ->
+                  IngressSource.OVERLAY.equals(port.clientAddress()) ? publishedPort(port) : null),
           // Old log entries may have any label, so LABELS has the managers' part of this gate.
           ofTask(CommandFormat.COMPOSE_LIFE_CYCLE, _ -> false)
               .onTasksNode("Compose's life cycle", ComposeLabels::isUsedBy),

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *     null for nothing
  * @param lastAccess policy and routes of the task's removed service, which hold until the task
  *     ends; null while the service exists
+ * @param overlayPorts published ports, such as 8080/tcp, that connect from the overlay until the
+ *     node reports its routes for {@link IngressSource}; null for none
  */
 public record TaskRecord(
     String id,
@@ -45,7 +47,8 @@ public record TaskRecord(
     @Nullable RegistryAuth registryAuth,
     @Nullable Long jobIteration,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, String> genericResources,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ServiceAccess lastAccess) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ServiceAccess lastAccess,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> overlayPorts) {
 
   /**
    * The task's status as its node last reported it.
@@ -412,6 +415,7 @@ public record TaskRecord(
     public @Nullable RegistryAuth registryAuth = TaskRecord.this.registryAuth;
     public @Nullable Map<String, String> genericResources = TaskRecord.this.genericResources;
     public @Nullable ServiceAccess lastAccess = TaskRecord.this.lastAccess;
+    public @Nullable List<String> overlayPorts = TaskRecord.this.overlayPorts;
 
     /** Builds the record with the revision's version and time. */
     public TaskRecord build(Revision revision) {
@@ -438,7 +442,8 @@ public record TaskRecord(
           registryAuth,
           jobIteration,
           genericResources,
-          lastAccess);
+          lastAccess,
+          overlayPorts);
     }
   }
 

@@ -71,7 +71,7 @@ final class CarrierCheck {
   }
 
   /**
-   * Checks a flow with a client's address, which goes between the task and the node with its slice.
+   * Checks a flow with an alias or a client's address, between the task and the node that uses it.
    *
    * @param table null if no programs are loaded
    * @param carrierTo finds the carrier between the port and an address of its network
@@ -88,17 +88,19 @@ final class CarrierCheck {
     if (network == null || own == null || address == null) {
       return FlowCarrier.GATEWAY;
     }
-    if (network.preserved().standIns().containsKey(flow.client())) {
-      return FlowCarrier.STAND_IN;
-    }
+    Ipv4Address aliased = network.preserved().aliases().get(flow.client());
     int slice = PortSlice.numberOf(flow.clientPort());
     List<Ipv4Address> needed = new ArrayList<>();
     if (own.port().equals(port)) {
       needed.add(flow.target().ip());
     } else {
-      network.preserved().slices().stream()
-          .filter(each -> each.slice().number() == slice)
-          .forEach(each -> needed.add(each.node()));
+      if (aliased == null) {
+        network.preserved().slices().stream()
+            .filter(each -> each.slice().number() == slice)
+            .forEach(each -> needed.add(each.node()));
+      } else {
+        needed.add(aliased);
+      }
       needed.add(address.ip()); // replies are addressed to this node's port
     }
     for (Ipv4Address other : needed) {
@@ -107,7 +109,9 @@ final class CarrierCheck {
         return carrier;
       }
     }
-    return table != null && table.allows(network.vni(), slice, flow.target())
+    return table != null
+            && (table.hasAlias(network.vni(), flow.client())
+                || table.allows(network.vni(), slice, flow.target()))
         ? FlowCarrier.KERNEL
         : FlowCarrier.MAP_FULL;
   }

@@ -201,12 +201,15 @@ final class Fields {
 
     /**
      * For a target, its protocol in the upper half and its port, as a frame has it, in the lower.
-     * Otherwise one of the next two.
+     * Otherwise one of the next three.
      */
     static final Field KIND = Field.wordAt(4);
 
-    /** An address of the network, or a node's stand-in. */
+    /** An address of the network, or a node's alias. */
     static final int NO_CLIENT = 0;
+
+    /** A node's alias. */
+    static final int ALIAS = 0xffff;
 
     /** The slice with the number 0, which the others follow. Their address is zero. */
     static final int FIRST_SLICE = 1;
@@ -219,7 +222,7 @@ final class Fields {
 
     static final int KEY_BYTES = 24;
 
-    /** The value of a slice: the MAC address of its node. */
+    /** The value of a slice or an alias: the MAC address of its node. */
     static final int NODE_MAC = 0;
 
     static final int BYTES = 8;

@@ -29,11 +29,12 @@ import io.meshd.dataplane.wire.TcpHeader;
 
 /**
  * Writes the checks of the switch's {@code PreservedFlows} into a {@link FrameProgram}, for frames
- * with a client's address. Three lookups in {@link PreservedTable} decide, with no state per flow:
+ * with a node's alias or a client's address. Lookups in {@link PreservedTable} decide, with no
+ * state per flow. One finds the node of an alias; a client's address needs three more:
  *
  * <ol>
  *   <li>The task's address, protocol and port are a target.
- *   <li>The client's address is neither on the network, nor link-local, nor a node's stand-in.
+ *   <li>The client's address is neither on the network, nor link-local, nor a node's alias.
  *   <li>The client's port is in a slice, whose node must have sent a request, and gets a reply.
  * </ol>
  *
@@ -46,6 +47,9 @@ final class PreservedProgram {
   static final int REPLY = 2;
 
   private static final Field CLIENT_PORT = Field.wordAt(-296);
+
+  /** {@link Preserved#KIND} for the task's protocol and port. */
+  private static final Field TARGET = Field.wordAt(-324);
 
   /** Key of {@link Preserved}. */
   private static final int KEY = -320;
@@ -70,6 +74,7 @@ final class PreservedProgram {
   /** Goes on if a frame that lacks its sender's address is a node's request to a target. */
   void checkRequest() {
     requireNode(SENDER);
+    requireEndpoint(RECEIVER);
     program.jumpIfOwn(RECEIVER, End.DESTINATION, "to a task");
     a.jump(SWITCH).label("to a task");
     findNode(End.DESTINATION, End.SOURCE);
@@ -86,6 +91,7 @@ final class PreservedProgram {
     a.load(ARG1, STACK, TCP_FLAGS)
         .and(ARG1, Wire.order16(TcpHeader.SYN | TcpHeader.ACK))
         .jumpIf(ARG1, Is.EQUAL, Wire.order16(TcpHeader.SYN), SWITCH);
+    requireEndpoint(SENDER);
     findNode(End.SOURCE, End.DESTINATION);
     program.copyMac(RESULT, Preserved.NODE_MAC, End.DESTINATION);
     program.find(FRAME + Ethernet.DESTINATION, RECEIVER);
@@ -93,24 +99,41 @@ final class PreservedProgram {
     a.store(STACK, PRESERVED, REPLY);
   }
 
+  /** Refuses nodes, the gateway, and virtual IPs, which have neither a VTEP nor a device. */
+  private void requireEndpoint(Register entry) {
+    a.load(ARG1, entry, Endpoint.FLAGS)
+        .jumpIf(ARG1, Is.ANY_OF, Endpoint.NODE | Endpoint.NODE_DEVICE, SWITCH)
+        .load(ARG1, entry, Endpoint.VTEP)
+        .load(ARG2, entry, Endpoint.DEVICE)
+        .plus(ARG1, ARG2)
+        .jumpIf(ARG1, Is.EQUAL, 0, SWITCH);
+  }
+
   private void requireNode(Register entry) {
     a.load(ARG1, entry, Endpoint.FLAGS).and(ARG1, Endpoint.NODE).jumpIf(ARG1, Is.EQUAL, 0, SWITCH);
   }
 
-  /** Points RESULT at the entry of the slice that has the client's port. */
+  /** Points RESULT at the entry of the alias, or else of the slice that has the client's port. */
   private void findNode(End task, End client) {
     String read = label("has ports");
     Register taskPort = task.equals(End.SOURCE) ? ARG1 : ARG2;
     Register clientPort = task.equals(End.SOURCE) ? ARG2 : ARG1;
     DirectionProgram.loadTransport(a, read);
     a.label(read)
+        .jumpIf(ARG3, Is.EQUAL, FrameProgram.PROTOCOL_ICMP, SWITCH)
         .swap(clientPort, HALF)
         .store(STACK, CLIENT_PORT, clientPort)
         .shiftLeft(ARG3, Short.SIZE)
         .plus(ARG3, taskPort)
-        .store(STACK, Preserved.KIND.in(KEY), ARG3)
+        .store(STACK, TARGET, ARG3)
         .load(ARG1, STACK, EndpointKey.VNI.in(FrameProgram.KEY))
-        .store(STACK, Preserved.VNI.in(KEY), ARG1);
+        .store(STACK, Preserved.VNI.in(KEY), ARG1)
+        .store(STACK, Preserved.KIND.in(KEY), Preserved.ALIAS);
+    copyAddress(client);
+    String found = label("has node");
+    lookUp().jumpIf(RESULT, Is.DIFFERENT, 0, found);
+
+    a.load(ARG1, STACK, TARGET).store(STACK, Preserved.KIND.in(KEY), ARG1);
     copyAddress(task);
     lookUp().jumpIf(RESULT, Is.EQUAL, 0, SWITCH);
 
@@ -128,7 +151,7 @@ final class PreservedProgram {
         .divide(ARG1, PortSlice.PORTS)
         .plus(ARG1, Preserved.FIRST_SLICE)
         .store(STACK, Preserved.KIND.in(KEY), ARG1);
-    lookUp().jumpIf(RESULT, Is.EQUAL, 0, SWITCH);
+    lookUp().jumpIf(RESULT, Is.EQUAL, 0, SWITCH).label(found);
   }
 
   /** Copies an address of the frame into the key. */

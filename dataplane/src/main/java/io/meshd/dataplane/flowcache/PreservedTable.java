@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compiles {@link ForwardingSpec.Preserved} into the map of {@link PreservedProgram}. Targets and
- * slices allow frames. The addresses that no client may have forbid them, so that a missing one
- * would let a forged frame pass. They are therefore added first and removed last, and a network has
- * no targets and slices while the map lacks one of them.
+ * Compiles {@link ForwardingSpec.Preserved} into the map of {@link PreservedProgram}. Targets,
+ * slices and aliases allow frames. The addresses that no client may have forbid them, so that a
+ * missing one would let a forged frame pass. They are therefore added first and removed last, and a
+ * network has no targets and slices while the map lacks one of them.
  */
 final class PreservedTable {
   private static final Logger LOG = LoggerFactory.getLogger(PreservedTable.class);
@@ -53,7 +53,7 @@ final class PreservedTable {
 
   private final int map;
 
-  /** What the map has: the node's MAC address for a slice, and 0 for other keys. */
+  /** What the map has: the node's MAC address for a slice or an alias, and 0 for other keys. */
   private final Map<Key, Long> entries = new HashMap<>();
 
   private Map<Key, Long> next = Map.of();
@@ -78,7 +78,7 @@ final class PreservedTable {
   void forgetOthers(ForwardingSpec spec) {
     next = new HashMap<>();
     for (ForwardingSpec.Network network : spec.networks()) {
-      if (EndpointTable.mayUseKernel(network) && !network.preserved().targets().isEmpty()) {
+      if (EndpointTable.mayUseKernel(network) && !network.preserved().isEmpty()) {
         compile(network);
       }
     }
@@ -102,11 +102,15 @@ final class PreservedTable {
         && entries.containsKey(target(vni, target, target.ip()));
   }
 
+  boolean hasAlias(int vni, Ipv4Address alias) {
+    return entries.containsKey(new Key(vni, Preserved.ALIAS, alias));
+  }
+
   private void compile(ForwardingSpec.Network network) {
     int vni = network.vni();
     List<Address> tasks = new ArrayList<>();
     List<Address> nodes = new ArrayList<>();
-    List<IpAddress> taken = new ArrayList<>(network.preserved().standIns().keySet());
+    List<IpAddress> taken = new ArrayList<>(network.preserved().aliases().keySet());
     taken.add(network.gateway());
     network.ports().forEach(port -> tasks.add(port.address()));
     network.remotes().forEach(remote -> (remote.node() ? nodes : tasks).add(remote.address()));
@@ -120,11 +124,15 @@ final class PreservedTable {
     network.services().forEach(service -> taken.addAll(ips(service.vip())));
 
     // The switch decides who has an address that a spec in transition has twice.
+    Set<IpAddress> once = new HashSet<>();
     Set<IpAddress> twice = new HashSet<>();
     for (IpAddress address : taken) {
-      if (next.put(new Key(vni, Preserved.NO_CLIENT, address), 0L) != null) {
+      if (!once.add(address)) {
         twice.add(address);
       }
+    }
+    if (!network.preserved().targets().isEmpty()) {
+      once.forEach(address -> next.put(new Key(vni, Preserved.NO_CLIENT, address), 0L));
     }
     Map<Ipv4Address, Address> taskByIp = byIp(tasks, twice);
     for (ForwardingSpec.PreservedTarget target : network.preserved().targets()) {
@@ -140,6 +148,16 @@ final class PreservedTable {
         next.put(slice(vni, slice.slice().number()), node.mac().bits());
       }
     }
+    network
+        .preserved()
+        .aliases()
+        .forEach(
+            (alias, owner) -> {
+              Address node = nodeByIp.get(owner);
+              if (node != null && !twice.contains(alias)) {
+                next.put(new Key(vni, Preserved.ALIAS, alias), node.mac().bits());
+              }
+            });
   }
 
   private static List<IpAddress> ips(Address address) {
@@ -201,7 +219,7 @@ final class PreservedTable {
     if (!full) {
       full = true;
       LOG.warn(
-          "flow-cache: cannot add all ports with client-address=preserve to the eBPF fast path;"
+          "flow-cache: cannot add all published ports to the eBPF fast path;"
               + " meshd forwards the traffic of the rest: {}",
           Libc.strerror(-result));
     }

@@ -25,8 +25,8 @@
  *   <li>batches of datagrams (UDP_SEGMENT) that no network card has cut apart, as over a veth
  *   <li>all frames of encrypted networks, and of endpoints that route for subnets
  *   <li>frames that a policy may refuse, and the UDP flows and pings of protected clients
- *   <li>frames of the node's own port with the gateway's address, as DNS has, with the node's IPv6
- *       address, or with its stand-in
+ *   <li>frames of the node's own port with the gateway's address, as DNS has, or with the node's
+ *       IPv6 address
  *   <li>frames to and from nodes for which the fast path is unsafe ({@link
  *       io.meshd.dataplane.flowcache.PeerSafety})
  *   <li>all frames between nodes that reach each other over IPv6. Their datagrams need a UDP
@@ -41,7 +41,7 @@
  * <p>Flows through virtual IPs are copied from the switch's flow table as soon as a backend has
  * answered ({@link io.meshd.dataplane.flowcache.BalancedFlows}).
  *
- * <p>Published ports that preserve the client's address need no flows ({@link
+ * <p>Published ports need no flows, whatever their source address ({@link
  * io.meshd.dataplane.flowcache.PreservedProgram}).
  *
  * <p>The devices' filters hold the programs, and the programs hold their maps. So the kernel goes

@@ -49,7 +49,7 @@ final class NetworkTable {
   /** Whether the network has virtual IPs, so that replies may need their source rewritten. */
   final boolean hasServices;
 
-  /** Targets that accept clients' addresses; null if there are none. */
+  /** Targets that accept clients' addresses, and the nodes' aliases; null without either. */
   final @Nullable PreservedTargets preserved;
 
   /** Null if no endpoint is protected. */
@@ -105,9 +105,7 @@ final class NetworkTable {
     byIpv6 = new Ipv6Table(ipv6s);
     hasIpv6 = !ipv6s.isEmpty();
     preserved =
-        network.preserved().targets().isEmpty()
-            ? null
-            : new PreservedTargets(network.preserved(), byIp);
+        network.preserved().isEmpty() ? null : new PreservedTargets(network.preserved(), byIp);
   }
 
   /** Whether compiling this spec now would give the same table. */

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * destination port says which node gets the reply. So no flow is remembered: {@link #request} and
  * {@link #reply} need only the frame and the tables. Only later fragments depend on their first.
  *
- * <p>A node's own stand-in address identifies it with any port.
+ * <p>A node's alias, such as its address on the ingress network, identifies it with any port, and
+ * needs no target. So a connection outlasts its published port. An endpoint may only reply to an
+ * alias.
  *
  * <p>One per loop.
  */
@@ -40,8 +42,8 @@ final class PreservedFlows {
 
   /**
    * Handles a frame from a node port, of this node or from VXLAN, whose source IP is not the
-   * node's. It passes if the network has targets that accept clients' addresses. It is checked on
-   * the sending and on the receiving node.
+   * node's. It passes if that is the node's alias, or if its target accepts clients' addresses. It
+   * is checked on the sending and on the receiving node.
    *
    * @param node the sending node's entry; null if this node has no address on the network
    * @return why it is to be dropped, or null
@@ -59,7 +61,9 @@ final class PreservedFlows {
       return refusal;
     }
     SwitchEntry target = FrameAddresses.receiver(network, frame);
-    if (target == null || target.mac() != EthernetHeader.destination(memory, frame.at())) {
+    if (target == null
+        || target.kind() != SwitchEntry.Kind.ENDPOINT
+        || target.mac() != EthernetHeader.destination(memory, frame.at())) {
       return DropReason.UNKNOWN_MAC;
     }
     if (!target.isLocal() && !node.isLocal()) {
@@ -109,6 +113,10 @@ final class PreservedFlows {
   /** Why a node may not send this frame with a client's address; null if it may. */
   private @Nullable DropReason refusal(
       NetworkTable network, PreservedTargets targets, SwitchEntry node, FrameView frame) {
+    SwitchEntry aliased = frame.isIpv6() ? null : targets.nodeOfAlias(source(frame));
+    if (aliased != null) {
+      return aliased.ip() == node.ip() ? null : DropReason.CLIENT_OFF_SLICE;
+    }
     if (!frame.isFirstFragment()) {
       return findFirstFragment(network, frame) && fragments.source() == node.ip()
           ? null
@@ -118,8 +126,7 @@ final class PreservedFlows {
     if (!frame.hasPorts() || !targets.has(task, frame.protocol(), destinationPort(frame.ports()))) {
       return DropReason.CLIENT_NOT_TARGET;
     }
-    SwitchEntry owner =
-        targets.nodeOf(frame.isIpv6() ? 0 : source(frame), sourcePort(frame.ports()));
+    SwitchEntry owner = targets.nodeOfPort(sourcePort(frame.ports()));
     if (owner == null || owner.ip() != node.ip()) {
       return DropReason.CLIENT_OFF_SLICE;
     }
@@ -133,6 +140,10 @@ final class PreservedFlows {
     if (targets == null || frame.opensFlow()) {
       return null;
     }
+    SwitchEntry aliased = frame.isIpv6() ? null : targets.nodeOfAlias(destination(frame));
+    if (aliased != null) {
+      return aliased;
+    }
     if (!frame.isFirstFragment()) {
       return findFirstFragment(network, frame) ? network.byIp(fragments.source()) : null;
     }
@@ -143,7 +154,7 @@ final class PreservedFlows {
     if (!frame.hasPorts() || !targets.has(task, frame.protocol(), sourcePort(frame.ports()))) {
       return null;
     }
-    SwitchEntry node = targets.nodeOf(repliedClient(frame), destinationPort(frame.ports()));
+    SwitchEntry node = targets.nodeOfPort(destinationPort(frame.ports()));
     if (node != null) {
       rememberFragment(network, frame, node);
     }
@@ -159,11 +170,7 @@ final class PreservedFlows {
             || !quoted.parse(frame)
             || !FrameAddresses.quotesOppositeWay(frame, quoted)
             || !targets.has(task, quoted.protocol(), destinationPort(quoted.ports()));
-    return invalid ? null : targets.nodeOf(repliedClient(frame), sourcePort(quoted.ports()));
-  }
-
-  private static int repliedClient(FrameView frame) {
-    return frame.isIpv6() ? 0 : destination(frame);
+    return invalid ? null : targets.nodeOfPort(sourcePort(quoted.ports()));
   }
 
   private static int sourcePort(int ports) {

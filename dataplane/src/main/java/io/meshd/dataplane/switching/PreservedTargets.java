@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** A network's {@link ForwardingSpec.Preserved} compiled for lookups. Immutable. */
 final class PreservedTargets {
   private final LongTable<Boolean> targets;
-  private final LongTable<SwitchEntry> nodeByStandIn;
+  private final LongTable<SwitchEntry> nodeByAlias;
   private final @Nullable SwitchEntry[] nodeBySlice = new SwitchEntry[PortSlice.COUNT];
 
   PreservedTargets(ForwardingSpec.Preserved preserved, LongTable<SwitchEntry> byIp) {
@@ -24,34 +24,30 @@ final class PreservedTargets {
         nodeBySlice[node.slice().number()] = entry;
       }
     }
-    Map<Long, SwitchEntry> standIns = new HashMap<>();
+    Map<Long, SwitchEntry> aliases = new HashMap<>();
     preserved
-        .standIns()
+        .aliases()
         .forEach(
-            (standIn, node) -> {
+            (alias, node) -> {
               SwitchEntry entry = byIp.get((long) node.bits());
               if (entry != null && entry.kind() == SwitchEntry.Kind.NODE) {
-                standIns.put((long) standIn.bits(), entry);
+                aliases.put((long) alias.bits(), entry);
               }
             });
-    nodeByStandIn = new LongTable<>(standIns);
+    nodeByAlias = new LongTable<>(aliases);
   }
 
   boolean has(int ip, int protocol, int port) {
     return targets.get(key(ip, protocol, port)) != null;
   }
 
-  /**
-   * The node whose stand-in is this address, or else whose slice contains the port; null if there
-   * is none.
-   *
-   * @param client the IPv4 address that the task sees; 0 for IPv6
-   */
-  @Nullable SwitchEntry nodeOf(int client, int port) {
-    SwitchEntry owner = nodeByStandIn.get((long) client);
-    if (owner != null) {
-      return owner;
-    }
+  /** The node that has this IPv4 address as an alias; null if there is none. */
+  @Nullable SwitchEntry nodeOfAlias(int ip) {
+    return nodeByAlias.get((long) ip);
+  }
+
+  /** The node whose slice contains the port; null if there is none. */
+  @Nullable SwitchEntry nodeOfPort(int port) {
     int slice = PortSlice.numberOf(port);
     return slice < 0 ? null : nodeBySlice[slice];
   }

@@ -19,7 +19,8 @@
  * is a node's, its source port is in that node's slice, and its target is published
  * (PreservedFlows). Since slices differ, no two nodes reach a task from the same address and port,
  * and no flow has to be remembered. Replies go to the overlay's gateway; the switch sends them to
- * the node whose slice has their destination port. Checksums do not change.
+ * the node whose slice has their destination port. Checksums do not change. By default a port
+ * connects from the node's address on {@code ingress}, an alias that identifies the node by itself.
  */
 @NullMarked
 package io.meshd.dataplane.switching;

@@ -235,7 +235,7 @@ final class PreservedTraffic {
       all.add(new NodeSlice(address(owner).ip(), slice(node)));
       standIns.put(Ipv4Address.parse("248.0.0." + node), address(node).ip());
     }
-    return new Preserved(targets, all, standIns);
+    return new Preserved(random.nextInt(6) == 0 ? List.of() : targets, all, standIns);
   }
 
   private static NetworkPolicy closed() {
@@ -275,6 +275,9 @@ final class PreservedTraffic {
     End server = request ? frame.to : frame.from;
     client.mac = mac(fromPort ? GATEWAY : node);
     client.ips = pick(CLIENTS);
+    if (!frame.ipv6 && random.nextInt(3) == 0) {
+      client.ips = List.of("248.0.0." + node);
+    }
     client.port = clientPort(node);
     server.mac = mac(task);
     server.ips = ips(task);

@@ -140,7 +140,7 @@ class PreservedAddressTest {
   }
 
   @Test
-  void standInIdentifiesItsNodeWithAnyPort() {
+  void aliasIdentifiesItsNodeWithAnyPortAndTakesOnlyReplies() {
     int own = Ipv4Address.parse("248.0.0.1").bits();
     int other = Ipv4Address.parse("248.0.0.2").bits();
     for (int from : List.of(HERE, THERE, NOWHERE)) {
@@ -150,7 +150,10 @@ class PreservedAddressTest {
       assertEquals("port 1 as 2420a000101", wire(OTHER, tcp(5, 2, ip(5), own, 80, from, ACK)));
 
       assertEquals("client_off_slice", wire(OTHER, tcp(9, 3, own, ip(3), from, 80, SYN)));
-      assertEquals("client_not_target", wire(OTHER, tcp(9, 3, other, ip(3), from, 22, SYN)));
+      assertEquals("port 0", wire(OTHER, tcp(9, 3, other, ip(3), from, 22, SYN)));
+      assertEquals("not_for_node", port(TASK_SLOT, tcp(3, 1, ip(3), other, 80, from, SYN)));
+      assertEquals("not_for_node", wire(OTHER, tcp(5, 2, ip(5), other, 80, from, ACK)));
+      assertEquals("spoofed_ip", port(TASK_SLOT, tcp(3, 5, own, ip(5), from, 80, SYN)));
     }
   }
 

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -18,8 +19,9 @@ import java.util.concurrent.locks.LockSupport;
  * <ul>
  *   <li>{@code send HOST PORT} sends a datagram every 20 ms, whatever happens.
  *   <li>{@code receive PORT FILE} appends the sender's address to FILE for each datagram.
- *   <li>{@code echo PORT} answers each datagram with its sender's address, its length and its
- *       content, from a socket that is bound to no address.
+ *   <li>{@code echo PORT [HOST]} answers each datagram with its sender's address, its length and
+ *       its content, from a socket that is bound to no address. With {@code HOST}, it also passes
+ *       each one on to that host, from and to the same port.
  *   <li>{@code ask HOST,... PORT BYTES,...} sends a datagram of each length to each host, and
  *       prints address and length from each answer, or {@code no answer} after 3 s.
  * </ul>
@@ -35,7 +37,7 @@ public final class Datagrams {
     switch (args[0]) {
       case "receive" -> receive(Integer.parseInt(args[1]), Path.of(args[2]));
       case "send" -> send(InetAddress.getByName(args[1]), Integer.parseInt(args[2]));
-      case "echo" -> echo(Integer.parseInt(args[1]));
+      case "echo" -> echo(Integer.parseInt(args[1]), List.of(args).subList(2, args.length));
       case "ask" -> {
         for (String host : args[1].split(",", -1)) {
           for (String bytes : args[3].split(",", -1)) {
@@ -61,7 +63,7 @@ public final class Datagrams {
     }
   }
 
-  private static void echo(int port) throws IOException {
+  private static void echo(int port, List<String> others) throws IOException {
     try (DatagramSocket socket = new DatagramSocket(port)) {
       byte[] buffer = new byte[LARGEST];
       while (true) {
@@ -73,6 +75,9 @@ public final class Datagrams {
                 who.getBytes(StandardCharsets.US_ASCII), who.length() + asked.getLength());
         System.arraycopy(buffer, 0, answer, who.length(), asked.getLength());
         socket.send(new DatagramPacket(answer, answer.length, asked.getSocketAddress()));
+        for (String other : others) {
+          socket.send(new DatagramPacket(buffer, 1, InetAddress.ofLiteral(other), port));
+        }
       }
     }
   }

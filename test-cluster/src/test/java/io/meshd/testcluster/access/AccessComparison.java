@@ -98,10 +98,11 @@ record AccessComparison(ReferenceModel model, Differences differences) {
         carrier.map(Overlay::fullName).stream().toList(),
         way.networks(),
         attempt);
-    boolean snat =
-        attempt.via() instanceof ViaPort at && !at.port().hostMode() && !at.port().preserves();
-    differences.expect(
-        "access says the task sees", snat ? "node" : "client", way.clientAddress(), attempt);
+    String seen = "client";
+    if (attempt.via() instanceof ViaPort at && !at.port().hostMode() && !at.port().preserves()) {
+      seen = at.port().usesOverlay() ? "overlay" : "node";
+    }
+    differences.expect("access says the task sees", seen, way.clientAddress(), attempt);
     if (attempt.ipv6()) {
       String other = model.seen(attempt).equals(ReferenceModel.STAND_INS) ? "stand-in" : null;
       differences.expect(

@@ -142,7 +142,7 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
     }
     Overlay carrier = carrier(attempt).orElseThrow();
     if (!at.port().preserves() || contains(BRIDGES, source(attempt))) {
-      return carrier.subnet();
+      return at.port().usesOverlay() ? carrier.subnet() : plan.ingress().subnet();
     }
     return attempt.ipv6() && !carrier.ipv6() ? STAND_INS : source(attempt);
   }

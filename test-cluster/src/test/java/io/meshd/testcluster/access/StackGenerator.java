@@ -190,7 +190,7 @@ final class StackGenerator {
                   : List.of(),
               !host && uses(Feature.PRESERVE, 60)
                   ? one(List.of("preserve", "preserve", "preserve-strict"))
-                  : "snat"));
+                  : !host && (service + ports.size()) % 3 == 2 ? "overlay" : "snat"));
     }
     return ports;
   }

@@ -82,12 +82,16 @@ record StackPlan(
   /**
    * A port that is published for both TCP and UDP.
    *
-   * @param clientAddress snat, preserve or preserve-strict
+   * @param clientAddress snat, overlay, preserve or preserve-strict
    */
   record Published(
       int number, int target, boolean hostMode, List<String> floating, String clientAddress) {
     boolean preserves() {
-      return !clientAddress.equals("snat");
+      return clientAddress.startsWith("preserve");
+    }
+
+    boolean usesOverlay() {
+      return clientAddress.equals("overlay");
     }
   }
 }

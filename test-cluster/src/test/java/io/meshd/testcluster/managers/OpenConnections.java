@@ -18,19 +18,19 @@ import java.util.List;
  * Connections from outside the cluster to published ports of an {@link EchoPeer}. The clients never
  * reconnect, and compare every byte that comes back.
  */
-final class OpenConnections {
+public final class OpenConnections {
   private final Cluster cluster;
   private final Path directory;
   private final List<Path> reports = new ArrayList<>();
   private final List<Process> clients = new ArrayList<>();
 
-  OpenConnections(Cluster cluster) throws IOException {
+  public OpenConnections(Cluster cluster) throws IOException {
     this.cluster = cluster;
     this.directory = Files.createTempDirectory(cluster.state(), "connections");
   }
 
   /** Returns when the connections are open. The port must be published for TCP and UDP. */
-  void open(String node, int port, int connections) {
+  public void open(String node, int port, int connections) {
     String listening = "ss -Hltn 'sport = :%d'".formatted(port);
     await().until(() -> !cluster.sh(node, listening).isBlank());
     Path report = directory.resolve(node + "-" + port);
@@ -49,7 +49,7 @@ final class OpenConnections {
   }
 
   /** Stops the clients, and checks their reports. */
-  void assertNoneBroke() throws IOException {
+  public void assertNoneBroke() throws IOException {
     assertFalse(reports.isEmpty(), "no connection was opened");
     for (Path file : reports) {
       Files.createFile(Path.of(file + ".until"));

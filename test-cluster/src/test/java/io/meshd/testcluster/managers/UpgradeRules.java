@@ -3,8 +3,10 @@ package io.meshd.testcluster.managers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.EchoPeer;
@@ -63,6 +65,25 @@ final class UpgradeRules {
     }
     // The address moves when its node is upgraded.
     await().untilAsserted(() -> cluster.sh("client", "curl -fsS -m 5 http://" + FLOATING));
+  }
+
+  /** The upgrade has left the source of a port, and the next update changes it in place. */
+  void assertUpdateChangesClientAddress() {
+    Task task = services.awaitTask("echo");
+    String advice = "meshctl service update echo";
+    await().until(() -> cluster.meshctl("n1", "doctor").out(), out -> out.contains(advice));
+    List<String> trace = List.of("trace", CLIENT, "n2:" + ECHO_PORT);
+    assertTrue(cluster.meshctl(trace).contains("sees the node's address on its network"));
+
+    CommandResult update = cluster.meshctl("n1", "service", "update", "-d", "echo");
+    assertTrue(
+        update.ok() && update.err().contains("from the ingress network (10.0.0.0/24)"),
+        update.err());
+    await().until(() -> cluster.meshctl(trace).contains("sees the node's address 10.0.0."));
+    cluster.sh(
+        "client",
+        "echo hello | nc -N -w 30 " + Cluster.address("n2") + " " + ECHO_PORT + " | grep hello");
+    assertEquals(task, services.awaitTask("echo"));
   }
 
   /** The policy lists TCP port 80, and not ICMP. */

@@ -216,6 +216,7 @@ class UpgradeTest {
 
         nodes.upgrade("n4");
         assertMixWorks(nodes, workload, rules, "all-new");
+        rules.assertUpdateChangesClientAddress();
       } finally {
         Files.createFile(stopFile);
       }

@@ -24,6 +24,7 @@ public enum ServiceSetting {
       "/ClientAddress",
       Syntax.WORD,
       "snat",
+      "overlay",
       "proxy-v2",
       "preserve",
       "preserve-strict"),

@@ -73,7 +73,9 @@ public final class TaskReportHandler {
       for (Command.Report sent : reports) {
         Command.Report report = fitted(sent.knownTo(writer.state()), full);
         TaskRecord task = taskOf(nodeId, report, writer.state());
-        if (task != null && !task.status().equals(report.status())) {
+        if (task != null
+            && (!task.status().equals(report.status())
+                || (report.repliesRouted() != null && task.overlayPorts() != null))) {
           Pending one = new Pending(report, Json.bytes(report).length, new CompletableFuture<>());
           pending.add(one);
           outcomes.add(one.outcome);
@@ -112,7 +114,7 @@ public final class TaskReportHandler {
       LOG.warn("task {} has too many host-mode ports to list them in its status", report.taskId());
       status = status.withoutPorts();
     }
-    return new Command.Report(report.taskId(), status);
+    return report.with(status);
   }
 
   /** How many of the first pending reports fit into one command; at least one. */

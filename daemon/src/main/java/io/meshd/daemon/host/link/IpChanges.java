@@ -144,6 +144,14 @@ public final class IpChanges {
     return add("route replace " + route, NONE, socket -> new RouteMessages(socket).replace(route));
   }
 
+  /** Removes a route, if it exists. */
+  IpChanges deleteRoute(IpPrefix to, int table) {
+    return add(
+        "route delete " + to + " table " + table,
+        GONE,
+        socket -> new RouteMessages(socket).delete(to, table));
+  }
+
   /** Adds a rule, unless it exists. */
   IpChanges addRule(IpRule rule) {
     return add("rule add " + rule, EXISTS, socket -> new RouteMessages(socket).add(rule));

@@ -8,6 +8,7 @@ import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.FloatingIps;
+import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
@@ -40,6 +41,9 @@ final class IngressCompiler {
 
   /** Compiled for the first port that needs it; most clusters have none. */
   private @Nullable PreservationConfig preserving;
+
+  /** This node's source outside the tasks' overlays; null while it has none. */
+  private @Nullable String alias;
 
   private IngressCompiler(ClusterState state, String nodeId, List<String> bridges) {
     this.state = state;
@@ -136,6 +140,8 @@ final class IngressCompiler {
   }
 
   private List<IngressPort> ports() {
+    NodeRecord here = state.nodes().get(nodeId);
+    alias = here == null ? null : new NodeAliases(state).source(here);
     Set<String> publishing = new HashSet<>();
     for (ServiceRecord service : state.services().values()) {
       if (ServiceSpecs.publishesIngress(service.ports())) {
@@ -186,7 +192,14 @@ final class IngressCompiler {
             !Boolean.FALSE.equals(balancing.ejectOutliers())),
         backendsOf(service, port, own).stream()
             .sorted(Comparator.comparing(ServiceBackend::id))
-            .map(backend -> backend(backend, balancing, backend.targetPort(service, port)))
+            .filter(backend -> alias != null || !usesAlias(backend, service, port))
+            .map(
+                backend ->
+                    backend(
+                        backend,
+                        balancing,
+                        backend.targetPort(service, port),
+                        usesAlias(backend, service, port) ? alias : null))
             .toList(),
         ServiceSpecs.wantsTasks(service.spec()),
         false,
@@ -217,12 +230,25 @@ final class IngressCompiler {
     if (ServiceSpecs.preserves(port)) {
       return IngressPort.ClientAddress.PRESERVE;
     }
+    if (IngressSource.OVERLAY.equals(port.clientAddress())) {
+      return IngressPort.ClientAddress.OVERLAY;
+    }
     return "proxy-v2".equals(port.clientAddress())
         ? IngressPort.ClientAddress.PROXY_V2
         : IngressPort.ClientAddress.SNAT;
   }
 
-  private IngressPort.Backend backend(ServiceBackend backend, Balancing balancing, int targetPort) {
+  /** Attached endpoints have no routes for their replies, so they see the overlay's address. */
+  private boolean usesAlias(ServiceBackend backend, ServiceRecord service, PortConfig port) {
+    TaskRecord task = backend.task;
+    return task != null
+        && IngressSource.isWanted(service, port)
+        && IngressSource.isOnOverlay(task, state.networks())
+        && IngressSource.isReady(task, backend.node, port);
+  }
+
+  private IngressPort.Backend backend(
+      ServiceBackend backend, Balancing balancing, int targetPort, @Nullable String source) {
     return new IngressPort.Backend(
         backend.id,
         backend.at.address(),
@@ -230,7 +256,8 @@ final class IngressCompiler {
         targetPort,
         ServiceSpecs.weight(balancing, backend.node),
         backend.node.id().equals(nodeId),
-        backend.readySinceMillis);
+        backend.readySinceMillis,
+        source);
   }
 
   /**

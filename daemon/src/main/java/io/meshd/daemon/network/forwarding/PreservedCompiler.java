@@ -8,6 +8,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.Ipv4Subnet;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -31,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles which task ports see their clients' own addresses, and the port slices of the nodes that
- * connect to them. Pure.
+ * Compiles which task ports see their clients' own addresses, and the port slices and aliases of
+ * the nodes that connect to them. Pure.
  */
 final class PreservedCompiler {
   private static final int TCP = 6;
@@ -64,10 +65,6 @@ final class PreservedCompiler {
     return number == null || !PortSlice.exists(number) ? null : new PortSlice(number);
   }
 
-  private static Ipv4Address standIn(int number) {
-    return Ipv4Address.parse(StandInAddress.ofNode(number).getHostAddress());
-  }
-
   private void add(String serviceId, Attachment attachment) {
     for (ReplyRoutes.Port port : ports.ofService(serviceId)) {
       targets
@@ -83,25 +80,27 @@ final class PreservedCompiler {
   /** The entries for a network, in an order that depends only on the state's content. */
   Preserved on(String networkId) {
     Set<PreservedTarget> wanted = targets.getOrDefault(networkId, Set.of());
-    if (wanted.isEmpty()) {
+    List<NodeAddress> addresses =
+        state.nodeAddresses().values().stream()
+            .filter(address -> address.attachment().networkId().equals(networkId))
+            .toList();
+    NetworkRecord network = state.networks().get(networkId);
+    boolean ingress = network != null && network.ingress();
+    if (wanted.isEmpty() && (ingress || addresses.isEmpty())) {
       return Preserved.NONE;
     }
+    NodeAliases known = new NodeAliases(state);
     List<NodeSlice> slices = new ArrayList<>();
-    Map<Ipv4Address, Ipv4Address> standIns = new HashMap<>();
-    for (NodeAddress address : state.nodeAddresses().values()) {
+    Map<Ipv4Address, Ipv4Address> aliases = new HashMap<>();
+    for (NodeAddress address : addresses) {
       NodeRecord node = state.nodes().get(address.nodeId());
-      Integer number = node == null ? null : node.number();
-      if (node != null
-          && number != null
-          && !node.abandoned()
-          && address.attachment().networkId().equals(networkId)) {
+      if (node != null && !node.abandoned()) {
         Ipv4Address own = Ipv4Address.parse(address.attachment().address());
-        standIns.put(standIn(number), own);
-        if (node.formerNumber() != null) {
-          standIns.put(standIn(node.formerNumber()), own);
-        }
-        if (PortSlice.exists(number)) {
-          slices.add(new NodeSlice(own, new PortSlice(number)));
+        (ingress ? NodeAliases.standIns(node) : known.all(node))
+            .forEach(alias -> aliases.put(Ipv4Address.parse(alias), own));
+        PortSlice slice = slice(node);
+        if (slice != null && !wanted.isEmpty()) {
+          slices.add(new NodeSlice(own, slice));
         }
       }
     }
@@ -114,7 +113,7 @@ final class PreservedCompiler {
                     .thenComparingInt(PreservedTarget::port))
             .toList(),
         slices,
-        standIns);
+        aliases);
   }
 
   /** What a node's published ports may use. {@code bridges}: the subnets of its bridges. */

@@ -3,6 +3,7 @@ package io.meshd.daemon.network.forwarding;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.ServiceRecord;
@@ -79,7 +80,12 @@ final class ServedTasks {
     ServiceRecord service = state.services().get(task.serviceId());
     return service != null
         && !task.attachments().isEmpty()
-        && service.ports().stream().anyMatch(ServiceSpecs::preserves);
+        && service.ports().stream()
+            .anyMatch(
+                port ->
+                    ServiceSpecs.preserves(port)
+                        || (IngressSource.isWanted(service, port)
+                            && IngressSource.isOnOverlay(task, state.networks())));
   }
 
   /** The replaced tasks of services without another ready one, as tasks that are to run. */

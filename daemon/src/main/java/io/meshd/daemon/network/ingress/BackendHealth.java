@@ -6,6 +6,7 @@ import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -28,6 +29,7 @@ final class BackendHealth {
   private final LongAdder failed = new LongAdder();
   private final ByteCounter traffic = new ByteCounter();
   private volatile Backend backend;
+  private volatile @Nullable SocketAddress source;
   private final Ejection ejection = new Ejection();
   private volatile int lastErrno;
   private volatile long ipv4OnlyUntilNanos = System.nanoTime();
@@ -47,6 +49,7 @@ final class BackendHealth {
 
   BackendHealth(Backend backend) {
     this.backend = backend;
+    source = socketAddress(backend.source());
     this.address = new SocketAddress(InetAddress.ofLiteral(backend.address()), backend.port());
     String ipv6Address = backend.ipv6();
     this.ipv6 =
@@ -68,7 +71,20 @@ final class BackendHealth {
 
   /** Replaces the weight and the other fields that may change. */
   void update(Backend same) {
+    if (!Objects.equals(same.source(), backend.source())) {
+      source = socketAddress(same.source());
+    }
     backend = same;
+  }
+
+  /** Parses a source address, with any port. */
+  static @Nullable SocketAddress socketAddress(@Nullable String source) {
+    return source == null ? null : new SocketAddress(InetAddress.ofLiteral(source), 0);
+  }
+
+  /** See {@link Backend#source}. */
+  @Nullable SocketAddress source() {
+    return source;
   }
 
   SocketAddress address() {

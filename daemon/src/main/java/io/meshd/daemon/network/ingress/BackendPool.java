@@ -74,6 +74,17 @@ final class BackendPool {
     version.incrementAndGet();
   }
 
+  /** Whether a backend of the next list loses its source, whose replies it will no longer route. */
+  boolean givesUpSource(List<Backend> next) {
+    return next.stream()
+        .anyMatch(
+            backend -> {
+              BackendHealth health = known.get(BackendHealth.Key.of(backend));
+              String before = health == null ? null : health.backend().source();
+              return before != null && !before.equals(backend.source());
+            });
+  }
+
   /**
    * The view of a backend that the previous daemon chose; a new one if it is not in the list, such
    * as a draining task. Not during {@link #replace}.

@@ -49,7 +49,7 @@ public final class HalfOpenProbe {
   }
 
   private static BackendSocket connect(SocketAddress address) {
-    return BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, address);
+    return BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, null, address, null);
   }
 
   /** The dropped SYN+ACK raises no event, so this polls. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.ingress;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -79,8 +80,10 @@ public record IngressPort(
 
   /** Which client address a task sees. */
   public enum ClientAddress {
-    /** The address of the node that took the connection. */
+    /** The node that took the connection, by {@link Backend#source}. */
     SNAT,
+    /** Like {@link #SNAT}, for a port that asks for the node's address on the overlay. */
+    OVERLAY,
     /**
      * Like {@link #SNAT}, with the client in a PROXY protocol version 2 header before the first
      * byte.
@@ -123,6 +126,7 @@ public record IngressPort(
    * @param weight share of new connections relative to the others', 100 by default; 0: none
    * @param local whether it runs on this node
    * @param readySinceMillis since the epoch, for slow start
+   * @param source the node's address to connect from; null for the one on the backend's overlay
    */
   public record Backend(
       String taskId,
@@ -131,5 +135,18 @@ public record IngressPort(
       int port,
       int weight,
       boolean local,
-      long readySinceMillis) {}
+      long readySinceMillis,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String source) {
+    /** A backend that the node reaches from its address on the overlay. */
+    public Backend(
+        String taskId,
+        String address,
+        @Nullable String ipv6,
+        int port,
+        int weight,
+        boolean local,
+        long readySinceMillis) {
+      this(taskId, address, ipv6, port, weight, local, readySinceMillis, null);
+    }
+  }
 }

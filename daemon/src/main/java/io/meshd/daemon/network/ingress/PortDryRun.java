@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     if it sees the client's, or the port does not preserve addresses
  * @param preservedFrom first source port that the node would use with the client's address; 0: none
  * @param standIn the stand-in address that the task would see, with a possible port; or null
+ * @param source the node's address that the task would see, unless that is on its overlay; or null
  * @param refusal label of the counter if a strict port would refuse the client; else null
  * @param byClient whether the client's address picks the backend
  * @param chosen ID of the task; null without a backend
@@ -33,6 +34,7 @@ public record PortDryRun(
     @Nullable String fallback,
     int preservedFrom,
     @Nullable InetSocketAddress standIn,
+    @Nullable String source,
     @Nullable String refusal,
     boolean byClient,
     @Nullable String chosen,
@@ -103,6 +105,9 @@ public record PortDryRun(
         source != null && fallback != null && source.address() != null
             ? new InetSocketAddress(
                 source.address(), Math.max(source.firstPort(), LOWEST_SOURCE_PORT))
+            : null,
+        chosen != null && (source == null || source.address() == null)
+            ? chosen.backend().source()
             : null,
         plan != null && source == null ? refusal.label() : null,
         port.balancing().byClientAddress(),

@@ -72,7 +72,11 @@ final class Preservation {
     int left = plan.sources().size();
     for (SourcePlan.Source source : plan.sources()) {
       left--;
-      BackendSocket socket = BackendSocket.connect(kind, source, reason);
+      InetAddress address = source.address();
+      BackendSocket socket =
+          address == null
+              ? BackendSocket.connect(kind, backend, reason)
+              : BackendSocket.connect(kind, address, source, reason);
       // The error of the last fallback is the backend's, as on any other port.
       if (socket.errno() == 0 || socket.fd() < 0 || (left == 0 && reason != null)) {
         return socket;

@@ -41,7 +41,7 @@ public record PreservationConfig(
   }
 
   /**
-   * Whether a client may appear with the node's overlay address. That excludes the real owner of a
+   * Whether a client may appear with the node's own address. That excludes the real owner of a
    * public address that an overlay's subnet also has.
    */
   boolean isInternal(InetAddress client) {

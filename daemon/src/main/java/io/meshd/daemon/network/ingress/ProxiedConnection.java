@@ -410,7 +410,7 @@ final class ProxiedConnection implements Poller.Ready {
         toBackend.hasPending() ? BackendSocket.Kind.TCP_WITH_DATA : BackendSocket.Kind.TCP;
     return port.preservation().choosesSource()
         ? port.preservation().connect(kind, client.address(), loop.localAddress(client).ip(), to)
-        : BackendSocket.connect(kind, to.address());
+        : BackendSocket.connect(kind, to, null);
   }
 
   /** Reads what the client has already sent, to send it with the connect. */

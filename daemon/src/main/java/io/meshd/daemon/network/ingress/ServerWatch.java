@@ -3,8 +3,7 @@ package io.meshd.daemon.network.ingress;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.ClientAddress;
 import io.meshd.daemon.network.ingress.IngressPort.Protocol;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.meshd.daemon.network.ingress.SynProbe.Target;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -43,10 +42,10 @@ final class ServerWatch {
   private final Runnable onResult;
   private final AtomicBoolean doubted = new AtomicBoolean();
 
-  private List<InetSocketAddress> targets = List.of();
+  private List<Target> targets = List.of();
   private boolean hasUdp;
-  private @Nullable InetSocketAddress witness;
-  private @Nullable CompletableFuture<@Nullable InetSocketAddress> search;
+  private @Nullable Target witness;
+  private @Nullable CompletableFuture<@Nullable Target> search;
   private @Nullable Future<?> nextSearch;
 
   /** Since when all searches have found no witness; null if the last one has. */
@@ -65,7 +64,7 @@ final class ServerWatch {
   /** Sets the service's ports; none when it is no longer published. */
   void use(List<IngressPort> ports) {
     hasUdp = ports.stream().anyMatch(port -> port.protocol() == Protocol.UDP);
-    List<InetSocketAddress> now = targetsOf(ports);
+    List<Target> now = targetsOf(ports);
     if (now.equals(targets)) {
       return;
     }
@@ -79,17 +78,17 @@ final class ServerWatch {
     }
   }
 
-  private static List<InetSocketAddress> targetsOf(List<IngressPort> ports) {
-    Set<InetSocketAddress> all = new LinkedHashSet<>();
+  private static List<Target> targetsOf(List<IngressPort> ports) {
+    Set<Target> all = new LinkedHashSet<>();
     for (IngressPort port : ports) {
       if (port.protocol() != Protocol.TCP || !port.balancing().ejectOutliers()) {
         continue;
       }
       for (Backend backend : port.backends()) {
         if (backend.weight() > 0) {
-          all.add(new InetSocketAddress(InetAddress.ofLiteral(backend.address()), backend.port()));
+          all.add(new Target(backend.address(), backend.port(), backend.source()));
           if (backend.ipv6() != null && port.clientAddress() == ClientAddress.PRESERVE) {
-            all.add(new InetSocketAddress(InetAddress.ofLiteral(backend.ipv6()), backend.port()));
+            all.add(new Target(backend.ipv6(), backend.port(), null));
           }
         }
         if (all.size() > MOST_TARGETS) {
@@ -121,7 +120,7 @@ final class ServerWatch {
     if (targets.isEmpty()) {
       return;
     }
-    Set<InetSocketAddress> order = new LinkedHashSet<>();
+    Set<Target> order = new LinkedHashSet<>();
     if (witness != null && targets.contains(witness)) {
       order.add(witness);
     }

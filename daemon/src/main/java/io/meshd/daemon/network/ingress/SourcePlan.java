@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The source addresses with which a port that preserves addresses may connect one client to one
- * backend. The client's own comes first. After it, nodes and tasks get the node's overlay address.
- * Servers trust that one, so external clients get a {@link StandInAddress} instead: the client's,
- * then the node's. A strict port gives them nothing but their own.
+ * backend. The client's own comes first. After it, nodes and tasks get the node's own address.
+ * Servers trust that private one, so external clients get a {@link StandInAddress} instead: the
+ * client's, then the node's. A strict port gives them nothing but their own.
  *
  * @param obstacle why the client's own address is not among the sources; null if it is
  * @param sources in the order to try; empty if the client is refused
  */
 record SourcePlan(@Nullable Fallback obstacle, List<Source> sources) {
   /**
-   * @param address null for the node's overlay address
+   * @param address null for the node's own, as on a port that preserves no addresses
    * @param firstPort with {@code lastPort} the source ports; 0 for any
    * @param target the backend's address in the same family
    */

@@ -10,6 +10,9 @@ import java.util.zip.CRC32;
  * a LAN or an overlay includes.
  */
 public final class StandInAddress {
+  /** The block of the nodes' own stand-ins. */
+  public static final String NODES_BLOCK = "248.0.0.0/8";
+
   private static final int CLIENTS = 0xf0000000;
   private static final int CLIENTS_PREFIX = 5;
   private static final int NODES = 0xf8000000;

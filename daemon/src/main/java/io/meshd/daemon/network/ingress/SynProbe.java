@@ -5,7 +5,7 @@ import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.meshd.dataplane.sys.socket.SocketOverruns;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -24,8 +24,8 @@ final class SynProbe implements Poller.Ready {
   private static final long LAST_PAUSE_MILLIS = 512;
 
   private final ProxyLoop loop;
-  private final List<InetSocketAddress> targets;
-  private final CompletableFuture<@Nullable InetSocketAddress> result = new CompletableFuture<>();
+  private final List<Target> targets;
+  private final CompletableFuture<@Nullable Target> result = new CompletableFuture<>();
   private int next;
 
   /** A field, because the collector must not free its memory during the call. */
@@ -36,7 +36,10 @@ final class SynProbe implements Poller.Ready {
   private int slot;
   private @Nullable Future<?> nextPoll;
 
-  private SynProbe(ProxyLoop loop, List<InetSocketAddress> targets) {
+  /** {@code source}: as for clients; see {@link IngressPort.Backend#source}. */
+  record Target(String address, int port, @Nullable String source) {}
+
+  private SynProbe(ProxyLoop loop, List<Target> targets) {
     this.loop = loop;
     this.targets = targets;
   }
@@ -45,8 +48,7 @@ final class SynProbe implements Poller.Ready {
    * Tries the targets in turn. The result is the first that accepts, does not respond or cannot be
    * tried, and null if all refuse.
    */
-  static CompletableFuture<@Nullable InetSocketAddress> start(
-      ProxyLoop loop, List<InetSocketAddress> targets) {
+  static CompletableFuture<@Nullable Target> start(ProxyLoop loop, List<Target> targets) {
     SynProbe probe = new SynProbe(loop, targets);
     loop.executor().execute(() -> Poller.guard(probe, probe::connect));
     return probe.result;
@@ -54,9 +56,14 @@ final class SynProbe implements Poller.Ready {
 
   private void connect() {
     while (next < targets.size()) {
-      InetSocketAddress target = targets.get(next);
-      address = new SocketAddress(target.getAddress(), target.getPort());
-      BackendSocket socket = BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, address);
+      Target target = targets.get(next);
+      address = new SocketAddress(InetAddress.ofLiteral(target.address), target.port);
+      BackendSocket socket =
+          BackendSocket.connect(
+              BackendSocket.Kind.TCP_PROBE,
+              BackendHealth.socketAddress(target.source),
+              address,
+              null);
       fd = socket.fd();
       slot = loop.poller().slot(this);
       if (socket.errno() == 0 && loop.poller().add(fd, EpollEvents.OUT, slot, 0) >= 0) {

@@ -98,11 +98,12 @@ final class UdpPort extends PublishedPort {
     boolean preserved = preservation.isEnabled();
     preservation.apply(desired);
     int version = pool.version();
+    boolean givesUpSource = pool.givesUpSource(desired.backends());
     pool.replace(desired.backends(), desired.balancing());
     if (version != pool.version()) {
       addresses.sockets().forEach(held -> held.server.keepOnly(desired.backends()));
     }
-    if (preserved != preservation.isEnabled()) {
+    if (preserved != preservation.isEnabled() || givesUpSource) {
       addresses.sockets().forEach(held -> held.server.restart());
     }
     addresses.hold(desired, main);

@@ -355,7 +355,9 @@ final class UdpServer implements EpollIoHandle {
   private @Nullable UdpSocket upstream(DatagramPeer peer, BackendHealth backend)
       throws IOException {
     if (!preservation.choosesSource()) {
-      return UdpSocket.connect(backend.address());
+      return UdpSocket.of(
+          checked(BackendSocket.connect(BackendSocket.Kind.UDP, backend, null)),
+          backend.address().ip());
     }
     InetAddress client = UdpSession.address(peer.remoteAddress());
     InetAddress asked = UdpSession.address(peer.askedAddress());
@@ -363,12 +365,18 @@ final class UdpServer implements EpollIoHandle {
     if (made == null) {
       return null;
     }
+    int fd = checked(made);
+    preservation.count(made.fallback());
+    return UdpSocket.of(fd, made.fallback() == null ? client : backend.address().ip());
+  }
+
+  /** The socket's descriptor; closes it after an error. */
+  private static int checked(BackendSocket made) throws IOException {
     if (made.errno() != 0 && made.fd() >= 0) {
       Libc.close(made.fd());
     }
     Errno.check(-made.errno(), "cannot connect to a backend");
-    preservation.count(made.fallback());
-    return UdpSocket.of(made.fd(), made.fallback() == null ? client : backend.address().ip());
+    return made.fd();
   }
 
   /** Ends a session to make room. Returns false if there is none. */

@@ -21,6 +21,10 @@
  * <p>A port is bound on all addresses at once. Where another program has it on a single address,
  * such as a name server on 127.0.0.53, the others are bound one by one (PortAddresses).
  *
+ * <p>The connection to a task is bound to the node's address on the ingress network
+ * (Backend.source), although it travels on the task's overlay, so that clients do not pass for
+ * members of that overlay. {@code host.link.IngressRoutes} sends the replies back.
+ *
  * <p>With {@code client-address=preserve} the connection to the task is bound to the client's own
  * address ({@code sys.socket.TransparentBind}, IP_TRANSPARENT) and takes its source port from the
  * node's PortSlice, which follows from the node's number in the state. Replies go to the overlay's

@@ -206,6 +206,7 @@ final class ServiceWays {
         false,
         switch (port.clientAddress()) {
           case SNAT -> "node";
+          case OVERLAY -> "overlay";
           case PROXY_V2 -> "proxy-v2";
           case PRESERVE -> CLIENT;
         },

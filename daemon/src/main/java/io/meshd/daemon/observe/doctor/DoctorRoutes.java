@@ -20,6 +20,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.observe.doctor.access.AccessFindings;
 import io.meshd.daemon.observe.doctor.access.RuleFindings;
 import io.meshd.daemon.observe.doctor.access.SocketFindings;
+import io.meshd.daemon.observe.doctor.access.SourceFindings;
 import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
@@ -192,6 +193,7 @@ public final class DoctorRoutes {
     findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
     findings.addAll(PayloadFindings.of(hostname.get(), proposer.state()));
     findings.addAll(SocketFindings.of(hostname.get(), proposer.state()));
+    findings.addAll(SourceFindings.of(hostname.get(), proposer.state()));
     findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
     findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));

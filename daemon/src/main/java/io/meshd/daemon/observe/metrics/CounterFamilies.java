@@ -72,8 +72,8 @@ final class CounterFamilies {
           counter(
               "preserved.{kind}",
               "preserved_frames",
-              "Request and reply frames of published ports that preserve the client's"
-                  + " source address."),
+              "Request and reply frames of published ports with a source from outside the task's"
+                  + " overlay: the client's address, or a node's on the ingress network."),
           counter(
               "loop.realtime_demotions",
               "loop_realtime_demotions",

@@ -260,6 +260,7 @@ public final class NodeTrace {
         trial.problem(),
         switch (trial.clientAddress()) {
           case SNAT -> "snat";
+          case OVERLAY -> "overlay";
           case PROXY_V2 -> "proxy-v2";
           case PRESERVE -> "preserve";
         },
@@ -287,6 +288,7 @@ public final class NodeTrace {
             .findFirst()
             .orElse(0),
         standIn == null ? null : new Traces.StandIn(standIn.getHostString(), standIn.getPort()),
+        trial.source(),
         trial.refusal(),
         firewallRule(connect),
         failure == null ? null : failure.text());

@@ -356,7 +356,8 @@ final class Tracer {
     }
     return found.mode().equals("proxy-v2")
         ? "proxied, with the client's address in a PROXY protocol header"
-        : "proxied, the task sees the node's address";
+        : "proxied, the task sees the node's address "
+            + Objects.requireNonNullElse(found.source(), "on its network");
   }
 
   private void traceFromNode(NodeRecord node, String client, String backend, Traces.Port found)
@@ -367,7 +368,10 @@ final class Tracer {
       throw TraceRun.end(End.NO_ADDRESS);
     }
     int slice = found.preservedFrom();
-    String source = slice == 0 ? own.attachment().address() : client;
+    String source =
+        slice == 0
+            ? Objects.requireNonNullElse(found.source(), own.attachment().address())
+            : client;
     if (found.standIn() != null) {
       source = found.standIn().address();
       slice = found.standIn().port();

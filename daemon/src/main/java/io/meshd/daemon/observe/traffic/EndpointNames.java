@@ -30,6 +30,9 @@ final class EndpointNames {
   private final Map<Integer, NetworkRecord> byVni = new HashMap<>();
   private final Map<String, String> byNodeAddress = new HashMap<>();
 
+  /** Nodes use these addresses on every network, for published ports. */
+  private final Map<String, String> byIngressAddress = new HashMap<>();
+
   EndpointNames(String nodeId, Supplier<ClusterState> states) {
     this.nodeId = nodeId;
     this.states = states;
@@ -46,6 +49,7 @@ final class EndpointNames {
     byAddress.clear();
     byVni.clear();
     byNodeAddress.clear();
+    byIngressAddress.clear();
     for (NetworkRecord network : state.networks().values()) {
       byVni.put(network.vni(), network);
       for (Ipv4Subnet subnet : network.subnets()) {
@@ -65,6 +69,10 @@ final class EndpointNames {
     }
     for (NodeAddress own : state.nodeAddresses().values()) {
       put(own.attachment(), state.hostname(own.nodeId()));
+      NetworkRecord network = state.networks().get(own.attachment().networkId());
+      if (network != null && network.ingress()) {
+        byIngressAddress.put(own.attachment().address(), state.hostname(own.nodeId()));
+      }
     }
     for (TaskRecord task : state.tasks().values()) {
       if (task.reachable() || task.draining()) {
@@ -108,7 +116,11 @@ final class EndpointNames {
   End end(int vni, String address, int port) {
     NetworkRecord network = byVni.get(vni);
     return new End(
-        network == null ? null : byAddress.get(network.id() + "/" + address), address, port);
+        network == null
+            ? null
+            : byAddress.getOrDefault(network.id() + "/" + address, byIngressAddress.get(address)),
+        address,
+        port);
   }
 
   /** An address outside the networks, with its name if it is a node's. */

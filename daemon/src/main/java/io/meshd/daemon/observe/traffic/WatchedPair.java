@@ -165,8 +165,10 @@ final class WatchedPair {
         inHostMode |= meant && ServiceSpecs.host(published);
         if (meant && ServiceSpecs.ingress(published)) {
           Set<String> ones = new LinkedHashSet<>(List.of(client));
-          if (ServiceSpecs.preserves(published) && node.number() != null) {
+          if (ServiceSpecs.preserves(published)) {
             ones.add(StandInAddress.ofClient(InetAddress.ofLiteral(client)).getHostAddress());
+          }
+          if (node.number() != null) {
             ones.add(StandInAddress.ofNode(node.number()).getHostAddress());
           }
           for (NetworkRecord network : state.networks().values()) {

@@ -283,6 +283,7 @@ final class ServiceRoutes {
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
+    warnings.addAll(SourceWarning.of(service, proposer.state()));
     warnings.addAll(EgressWarnings.of(spec, service.spec()));
     warnings.addAll(
         RequestFields.printable(

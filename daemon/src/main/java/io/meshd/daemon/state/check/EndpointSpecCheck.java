@@ -20,7 +20,7 @@ public final class EndpointSpecCheck {
 
   private static final int MAX_WEIGHT = 1000;
   private static final Set<String> CLIENT_ADDRESSES =
-      Set.of("snat", "proxy-v2", "preserve", "preserve-strict");
+      Set.of("snat", "overlay", "proxy-v2", "preserve", "preserve-strict");
 
   /**
    * @return the spec with mode, protocols and publish modes filled in
@@ -119,7 +119,7 @@ public final class EndpointSpecCheck {
     }
     if (!CLIENT_ADDRESSES.contains(asked)) {
       throw Refusal.invalid(
-          "EndpointSpec: invalid client address mode %s: use snat, proxy-v2, preserve or preserve-strict"
+          "EndpointSpec: invalid client address mode %s: use snat, overlay, proxy-v2, preserve or preserve-strict"
               .formatted(asked));
     }
     if (mode.equals("host") && !asked.equals("snat")) {

@@ -508,7 +508,8 @@ public sealed interface Command {
   record ReportTasks(String at, List<Report> reports) implements Command {
     @Override
     public int format() {
-      if (reports.stream().anyMatch(report -> report.status().hasSourceKinds())) {
+      if (reports.stream()
+          .anyMatch(report -> report.status().hasSourceKinds() || report.repliesRouted() != null)) {
         return CommandFormat.HELD_SLOTS;
       }
       if (reports.stream().anyMatch(report -> report.status().health() != null)) {
@@ -526,10 +527,24 @@ public sealed interface Command {
     }
   }
 
-  record Report(String taskId, TaskRecord.Status status) {
+  /** {@code repliesRouted}: true in response to {@link TaskRecord#overlayPorts}, else null. */
+  record Report(
+      String taskId,
+      TaskRecord.Status status,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean repliesRouted) {
+    public Report(String taskId, TaskRecord.Status status) {
+      this(taskId, status, null);
+    }
+
+    public Report with(TaskRecord.Status other) {
+      return new Report(taskId, other, repliesRouted);
+    }
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (repliesRouted != null && CommandFormat.agreed(state) < CommandFormat.INGRESS_SOURCE) {
+        return new Report(taskId, status).knownTo(state);
+      }
       if (status.hasSourceKinds() && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
         return new Report(taskId, status.withoutSourceKinds()).knownTo(state);
       }

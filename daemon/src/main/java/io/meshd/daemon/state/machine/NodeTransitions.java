@@ -50,6 +50,7 @@ final class NodeTransitions {
       edit.vtep = command.vtep();
       edit.controlAddress = command.controlAddress();
       put(draft, edit.build(draft));
+      SourceChanges.onDescription(draft, old);
     }
     // A node joins even if a network is full; it has no ingress there until an address is freed.
     NodeAddresses.complete(draft);
@@ -70,6 +71,7 @@ final class NodeTransitions {
       edit.description = command.description();
       RuleSupport.described(draft, old, edit);
       put(draft, edit.build(draft));
+      SourceChanges.onDescription(draft, old);
       if (RuleSupport.upgraded(draft, old, command.description())) {
         NodeAddresses.complete(draft);
       }

@@ -68,7 +68,8 @@ final class ServiceTransitions {
             null,
             command.homes() == null ? null : Map.copyOf(command.homes()),
             null,
-            null));
+            null,
+            SourceChanges.ingressSource(draft, spec)));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
   }
@@ -121,7 +122,12 @@ final class ServiceTransitions {
     }
     edit.registryAuth = storedAuth(spec, registryAuth(command, old));
     edit.previousRegistryAuth = old.registryAuth();
-    put(draft, edit.build(draft));
+    if (edit.ingressSource == null && command.byUser()) {
+      edit.ingressSource = SourceChanges.ingressSource(draft, spec);
+    }
+    ServiceRecord updated = edit.build(draft);
+    put(draft, updated);
+    SourceChanges.onUpdate(draft, old, updated);
     updateTaskAuths(draft, old.id(), edit.registryAuth);
     boolean wasPublished =
         draft.means(CommandFormat.FULL_NETWORKS)

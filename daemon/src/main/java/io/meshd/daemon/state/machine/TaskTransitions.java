@@ -77,6 +77,7 @@ final class TaskTransitions {
                       draft.nodes.get(placement.nodeId),
                       draft.tasks,
                       version.spec().taskTemplate()),
+                  null,
                   null));
       fixed.handOver(draft, task.id());
     }
@@ -253,6 +254,9 @@ final class TaskTransitions {
         }
         put(draft, edit);
       }
+      if (Boolean.TRUE.equals(report.repliesRouted())) {
+        SourceChanges.onRouted(draft, report.taskId());
+      }
     }
     return "";
   }
@@ -297,6 +301,7 @@ final class TaskTransitions {
   private static void put(Draft draft, TaskRecord.Edit edit) {
     if (edit.status.state().terminal()) {
       edit.registryAuth = null;
+      edit.overlayPorts = null;
     }
     TaskRecord task = edit.build(draft);
     draft.tasks = draft.tasks.plus(task.id(), task);

@@ -3,6 +3,8 @@ package io.meshd.daemon.state.view;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.IngressSource;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RecordMap;
@@ -35,7 +37,7 @@ public final class NetworkParts {
 
   /**
    * The part of one network: its services with all their tasks, its endpoints, its nodes' addresses
-   * there, and all nodes and networks.
+   * there and on the ingress network, and all nodes and networks.
    */
   public ClusterState of(ClusterState state, String networkId) {
     follow(state);
@@ -88,7 +90,11 @@ public final class NetworkParts {
     RecordMap.eachChanged(
         old.nodeAddresses(),
         state.nodeAddresses(),
-        address -> changed.add(address.attachment().networkId()));
+        address -> {
+          String id = address.attachment().networkId();
+          NetworkRecord network = state.networks().get(id);
+          changed.addAll(network == null || network.ingress() ? parts.keySet() : Set.of(id));
+        });
   }
 
   private ClusterState select(ClusterState state, String networkId, ClusterState last) {
@@ -106,6 +112,10 @@ public final class NetworkParts {
 
     Selection<NodeAddress> addresses = new Selection<>(NodeAddress::key);
     addresses.add(groups.addressesByNetwork.of(state.nodeAddresses(), networkId));
+    NetworkRecord ingress = addresses.ids().isEmpty() ? null : IngressSource.network(state);
+    if (ingress != null) {
+      addresses.add(groups.addressesByNetwork.of(state.nodeAddresses(), ingress.id()));
+    }
 
     return part(
         state,

@@ -4,6 +4,7 @@ import com.google.common.collect.Sets;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
@@ -13,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
@@ -170,6 +172,8 @@ public final class NodePart {
 
     Set<String> reached = new HashSet<>(networks);
     chosen.records().forEach(endpoint -> reached.add(endpoint.attachment().networkId()));
+    // Published ports connect from there, also to a node that has no address there itself.
+    Stream.ofNullable(IngressSource.network(whole)).forEach(ingress -> reached.add(ingress.id()));
     Selection<NodeAddress> ofNodes = new Selection<>(NodeAddress::key);
     reached.forEach(id -> ofNodes.add(groups.addressesByNetwork.of(whole.nodeAddresses(), id)));
     addresses = ofNodes.from(addresses);

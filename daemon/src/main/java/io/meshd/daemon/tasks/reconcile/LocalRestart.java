@@ -65,6 +65,7 @@ final class LocalRestart {
         null,
         task.jobIteration(),
         null,
+        null,
         null);
   }
 }

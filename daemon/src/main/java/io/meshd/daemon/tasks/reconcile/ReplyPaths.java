@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -77,12 +78,16 @@ final class ReplyPaths {
     if (routes.ports().isEmpty()) {
       return routes; // only removes rules, which name no interface
     }
-    for (Link link : Link.list(netns)) {
-      if (link.mac().equals(attachment.mac())) {
-        return new ReplyRoutes(link.name(), routes.routes(), routes.ports());
-      }
-    }
-    return routes;
+    return new ReplyRoutes(
+        interfaceOf(attachment, netns).orElse(routes.device()), routes.routes(), routes.ports());
+  }
+
+  /** The name of the interface with the attachment's MAC. */
+  static Optional<String> interfaceOf(Attachment attachment, Path netns) throws IOException {
+    return Link.list(netns).stream()
+        .filter(link -> link.mac().equals(attachment.mac()))
+        .map(Link::name)
+        .findFirst();
   }
 
   private static List<ReplyRoutes.Route> ways(NetworkRecord network, String address) {

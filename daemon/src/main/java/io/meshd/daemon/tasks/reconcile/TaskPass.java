@@ -35,7 +35,7 @@ import java.util.function.Predicate;
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
   /** The usual interface of the task's first attachment, which published ports lead to. */
-  private static final String FIRST_OVERLAY = "eth0";
+  static final String FIRST_OVERLAY = "eth0";
 
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -44,6 +44,7 @@ final class TaskPass {
   private final TaskRuntime tasks;
   private final TaskReports reports;
   private final ReplyPaths replyPaths;
+  private final IngressReplies ingressReplies = new IngressReplies();
   private final OwnTasks own;
 
   /** Tasks whose TAPs were attached and addressed in this run of the daemon. */
@@ -200,7 +201,7 @@ final class TaskPass {
       }
       throw e;
     }
-    if (ended(task.id()) || (!checkDevices && isSettled(record))) {
+    if (ended(task.id()) || (!checkDevices && isSettled(record, state))) {
       return;
     }
     Path netns = tasks.netns(task.id());
@@ -216,6 +217,7 @@ final class TaskPass {
     }
     if (opened && !first) {
       replyPaths.forget(task.id()); // somebody has deleted a device, and its routes with it
+      ingressReplies.forget(task.id());
     }
     // A removed service has no ports, but its task's connections still need their routes.
     if (netns != null
@@ -228,13 +230,20 @@ final class TaskPass {
           record.attachments().getFirst(),
           record.serviceId(),
           state);
+      ingressReplies.update(record, netns, state, checkDevices);
       repliesRouted.add(task.id());
+      TaskStatus status = tasks.status(task.id());
+      if (record.overlayPorts() != null && status != null) {
+        reports.confirmRoutes(task.id(), status);
+      }
     }
   }
 
   /** Whether a pass can do without the task's namespace, which takes system calls to find. */
-  private boolean isSettled(TaskRecord record) {
+  private boolean isSettled(TaskRecord record, ClusterState state) {
     return connected.contains(record.id())
+        && record.overlayPorts() == null
+        && ingressReplies.isCurrent(record, state)
         && (record.attachments().isEmpty()
             || (repliesRouted.contains(record.id())
                 && replyPaths.needsNone(record.id(), record.serviceId())));
@@ -370,6 +379,7 @@ final class TaskPass {
       connected.remove(id);
       repliesRouted.remove(id);
       replyPaths.forget(id);
+      ingressReplies.forget(id);
       tasks.release(id);
     }
     if (forget) {
@@ -446,6 +456,7 @@ final class TaskPass {
           && reports.withdraw(id)) {
         connected.remove(id); // it gets another namespace
         replyPaths.begin(id);
+        ingressReplies.forget(id);
         problems.attempt(() -> tasks.reset(id));
         again.run();
       }

@@ -69,6 +69,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   // Guarded by this.
   private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
   private final Set<String> starting = new HashSet<>();
+  private final Set<String> routed = new HashSet<>();
   private Runnable changed = () -> {};
   private boolean sending;
   private boolean failing;
@@ -125,6 +126,12 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     repeat(taskId, stateOf(status));
   }
 
+  /** Tells the leader that a task with {@link TaskRecord#overlayPorts} has its reply routes. */
+  synchronized void confirmRoutes(String taskId, TaskStatus status) {
+    routed.add(taskId);
+    repeat(taskId, status);
+  }
+
   synchronized void repeat(String taskId, TaskRecord.Status status) {
     if (waiting.putIfAbsent(taskId, status) == null) {
       wake();
@@ -147,6 +154,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       return false;
     }
     waiting.remove(taskId);
+    routed.remove(taskId);
     return true;
   }
 
@@ -199,9 +207,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     try {
       ClusterState state = newest;
       sink.report(
-          batch.stream()
-              .map(one -> new Command.Report(one.taskId(), withKnownMounts(one.status(), state)))
-              .toList());
+          batch.stream().map(one -> one.with(withKnownMounts(one.status(), state))).toList());
     } catch (IOException | RuntimeException e) {
       failing(true);
       putBack(batch).run();
@@ -227,7 +233,9 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     long bytes = 0;
     while (!waiting.isEmpty() && bytes < BATCH_BYTES) {
       Map.Entry<String, TaskRecord.Status> next = waiting.pollFirstEntry();
-      batch.add(new Command.Report(next.getKey(), next.getValue()));
+      batch.add(
+          new Command.Report(
+              next.getKey(), next.getValue(), routed.remove(next.getKey()) ? true : null));
       bytes += Json.bytes(batch.getLast()).length;
     }
     sending = !batch.isEmpty();

@@ -145,10 +145,10 @@ class PublishNetworkTest {
     assertEquals(List.of("ingress plain safe", "plain safe"), networks());
     assertEquals("upgrade meshd on host2, then run `meshctl service update --force web`", fix());
 
-    List<TaskRecord> before = sim.running();
+    List<String> before = sim.running().stream().map(TaskRecord::id).toList();
     cluster.describe("n2", CommandFormat.labels());
     deploy(spec);
-    assertEquals(before, sim.running());
+    assertEquals(before, sim.running().stream().map(TaskRecord::id).toList());
     assertEquals("run `meshctl service update --force web`", fix());
     deploy(spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1)));
     assertNull(warning());

@@ -55,6 +55,7 @@ class SpecGatesTest {
       /TaskTemplate/ContainerSpec/Secrets []
       /TaskTemplate/ContainerSpec/HostAccess {}
       /TaskTemplate/ContainerSpec/HostAccess/Privileged false
+      /EndpointSpec/Ports [{"ClientAddress":"overlay"}]
       /EndpointSpec/Ports [{"ClientAddress":"preserve-strict"}]
       /EndpointSpec/Policy {}
       /EndpointSpec/Addresses {}

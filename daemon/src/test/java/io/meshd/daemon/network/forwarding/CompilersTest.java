@@ -406,7 +406,7 @@ class CompilersTest {
     assertEquals(List.of(bridge, Cidr.parse("10.0.1.0/24")), config.clusterSubnets());
     assertEquals(List.of(Cidr6.parse("fd00:a::/64")), config.clusterSubnetsIpv6());
     assertEquals(
-        "10.0.1.5", String.valueOf(preserved.standIns().get(Ipv4Address.parse("248.0.0.3"))));
+        "10.0.1.5", String.valueOf(preserved.aliases().get(Ipv4Address.parse("248.0.0.3"))));
   }
 
   private static IngressPort.Backend answering(String id, String address, int port, boolean local) {

@@ -30,6 +30,7 @@ class PausedProxyTest {
   private static final int CONNECT_MILLIS = 3000;
   private static final InetSocketAddress TASK =
       new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 80);
+  private static final SynProbe.Target TARGET = new SynProbe.Target("127.0.0.1", 80, null);
 
   private CompletableFuture<Void> resumed = new CompletableFuture<>();
   private TwoNamespaces namespaces;
@@ -75,7 +76,7 @@ class PausedProxyTest {
         loop.executor()
             .submit(
                 () -> {
-                  var started = SynProbe.start(loop, List.of(TASK));
+                  var started = SynProbe.start(loop, List.of(TARGET));
                   loop.executor().execute(pause());
                   return List.of(started);
                 })
@@ -83,7 +84,7 @@ class PausedProxyTest {
             .getFirst();
     assertNoConnectionFor(500);
     resume();
-    assertEquals(TASK, probe.get());
+    assertEquals(TARGET, probe.get());
   }
 
   /** Without the count, each probe of a working server would run into its timeout. */
@@ -93,7 +94,7 @@ class PausedProxyTest {
     int fd =
         Netns.call(
             namespaces.node(),
-            () -> BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, target).fd());
+            () -> BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, null, target, null).fd());
     try {
       await().until(() -> SocketOverruns.hasDropped(fd));
     } finally {

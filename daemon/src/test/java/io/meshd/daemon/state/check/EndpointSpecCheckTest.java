@@ -45,7 +45,7 @@ class EndpointSpecCheckTest {
         "{'Ports':[{'TargetPort':80,'HostIP':'10.0.0.300'}]} | EndpointSpec: invalid address"
             + " 10.0.0.300 of a published port: use an IPv4 address",
         "{'Ports':[{'TargetPort':80,'ClientAddress':'x'}]} | EndpointSpec: invalid client address"
-            + " mode x: use snat, proxy-v2, preserve or preserve-strict",
+            + " mode x: use snat, overlay, proxy-v2, preserve or preserve-strict",
         "{'Ports':[{'TargetPort':53,'Protocol':'udp','ClientAddress':'proxy-v2'}]} |"
             + " EndpointSpec: client address mode proxy-v2 requires tcp: the PROXY header is"
             + " sent at the start of a connection, and udp has no connections",

@@ -158,7 +158,7 @@ class ServicesTest {
             + " the start of a connection, and udp has no connections",
         cluster.refusal(createService("x", with(spec("x", 1), null, on(null, "udp", "proxy-v2")))));
     assertEquals(
-        "EndpointSpec: invalid client address mode dnat: use snat, proxy-v2, preserve or preserve-strict",
+        "EndpointSpec: invalid client address mode dnat: use snat, overlay, proxy-v2, preserve or preserve-strict",
         cluster.refusal(createService("x", with(spec("x", 1), null, on(null, "tcp", "dnat")))));
   }
 

@@ -313,6 +313,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     put(service);
   }
@@ -363,6 +364,7 @@ public final class LeaderState {
             desired,
             new TaskRecord.Status(TaskState.ASSIGNED, TIME, null, null, null, null),
             attachments,
+            null,
             null,
             null,
             null,

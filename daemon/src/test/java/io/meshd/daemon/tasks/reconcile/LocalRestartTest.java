@@ -98,6 +98,7 @@ class LocalRestartTest {
         null,
         null,
         null,
+        null,
         null);
   }
 

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RouteMessages(NetlinkSocket socket) {
   private static final int NEW = 24;
+  private static final int DELETE = 25;
   private static final int GET = 26;
   private static final int NEW_RULE = 32;
   private static final int DELETE_RULE = 33;
@@ -48,10 +49,12 @@ public record RouteMessages(NetlinkSocket socket) {
   private static final byte LOCAL = 2;
   private static final byte SCOPE_LINK = (byte) 253;
   private static final byte SCOPE_HOST = (byte) 254;
+  private static final byte ANY_SCOPE = (byte) 255;
 
   private static final int RULE_SOURCE = 2;
   private static final int RULE_INTERFACE = 3;
   private static final int RULE_PRIORITY = 6;
+  private static final int RULE_MARK = 10;
   private static final int RULE_SUPPRESSED_LENGTH = 14;
   private static final int RULE_TABLE = 15;
   private static final int RULE_PROTOCOL = 22;
@@ -65,7 +68,7 @@ public record RouteMessages(NetlinkSocket socket) {
    * @param device its number, 0 for a route with none or several
    * @param onLink whether no router is on the way; known for IPv4 only
    */
-  public record Found(IpPrefix destination, int device, boolean onLink) {}
+  public record Found(IpPrefix destination, int device, boolean onLink, int table) {}
 
   /**
    * Where the kernel sends packets for an address.
@@ -92,6 +95,13 @@ public record RouteMessages(NetlinkSocket socket) {
         address(SOURCE, route.source()));
   }
 
+  public void delete(IpPrefix to, int table) throws IOException {
+    byte[] header = {
+      to.family(), (byte) to.length(), 0, 0, (byte) table, 0, ANY_SCOPE, 0, 0, 0, 0, 0
+    };
+    socket.change(DELETE, 0, header, attribute(DESTINATION, to.bytes()));
+  }
+
   private static byte[] address(int type, @Nullable String address) {
     return address == null ? new byte[0] : attribute(type, IpPrefix.parse(address).bytes());
   }
@@ -111,7 +121,7 @@ public record RouteMessages(NetlinkSocket socket) {
             NetlinkAttributes all = NetlinkAttributes.after(SIZE, message);
             IpPrefix to = IpPrefix.read(family, all.bytes(DESTINATION), message.get(1) & 0xff);
             boolean onLink = message.get(6) == SCOPE_LINK || message.get(6) == SCOPE_HOST;
-            routes.add(new Found(to, all.number(DEVICE, 0), onLink));
+            routes.add(new Found(to, all.number(DEVICE, 0), onLink, message.get(4) & 0xff));
           }
         },
         new byte[] {(byte) family, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
@@ -190,6 +200,7 @@ public record RouteMessages(NetlinkSocket socket) {
             : NetlinkAttributes.byteAttribute(RULE_PROTOCOL, rule.protocol()),
         // A range of ports: first and last, 2 bytes each.
         rule.port() == 0 ? none : attribute(RULE_PORTS, (rule.port() << 16) | rule.port()),
+        rule.mark() == 0 ? none : attribute(RULE_MARK, rule.mark()),
         rule.skipsDefault() ? attribute(RULE_SUPPRESSED_LENGTH, 0) : none);
   }
 
@@ -217,6 +228,7 @@ public record RouteMessages(NetlinkSocket socket) {
         protocol.length == 0 ? 0 : protocol[0] & 0xff,
         all.number(RULE_PORTS, 0) & 0xffff,
         all.number(RULE_TABLE, message.get(4) & 0xff),
+        all.number(RULE_MARK, 0),
         all.number(RULE_SUPPRESSED_LENGTH, -1) == 0);
   }
 }

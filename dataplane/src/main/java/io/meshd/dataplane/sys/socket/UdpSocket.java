@@ -106,21 +106,6 @@ public final class UdpSocket implements AutoCloseable {
   }
 
   /**
-   * Opens a socket that exchanges datagrams with one peer only. Its calls return the ICMP errors of
-   * that peer (udp(7)).
-   */
-  public static UdpSocket connect(SocketAddress peer) throws IOException {
-    int fd = open(peer.family());
-    try {
-      Errno.check(Libc.connect(fd, peer.address(), peer.length()), "cannot connect a UDP socket");
-      return new UdpSocket(fd, peer.family() == Libc.AF_INET6);
-    } catch (IOException e) {
-      Libc.close(fd);
-      throw e;
-    }
-  }
-
-  /**
    * Opens a socket that the caller binds and connects by its descriptor.
    *
    * @param family AF_INET or AF_INET6

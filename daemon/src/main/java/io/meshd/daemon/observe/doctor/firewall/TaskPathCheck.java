@@ -8,6 +8,7 @@ import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,7 +49,9 @@ public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost 
   private List<TaskPaths.Task> tasks() {
     List<TaskPaths.Task> tasks = new ArrayList<>();
     for (TaskRecord task : here.state().tasks().values()) {
-      if (task.nodeId().equals(here.nodeId()) && task.running() && !managesItsNetwork(task)) {
+      if (task.nodeId().equals(here.nodeId())
+          && task.running()
+          && !ServiceSpecs.managesItsNetwork(task.spec())) {
         List<TaskPaths.Overlay> overlays = new ArrayList<>();
         for (Attachment attachment : task.ownAttachments(here.state())) {
           NetworkRecord network = here.state().networks().get(attachment.networkId());
@@ -63,12 +66,6 @@ public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost 
       }
     }
     return tasks;
-  }
-
-  /** A VPN client, for example, has routes and a firewall of its own. */
-  private static boolean managesItsNetwork(TaskRecord task) {
-    List<String> added = task.spec().containerSpec().capabilityAdd();
-    return added != null && added.stream().anyMatch(c -> c.matches("(?i)(CAP_)?(NET_ADMIN|ALL)"));
   }
 
   private static boolean isIpv4(String address) {
