@@ -19,11 +19,12 @@ import org.junit.jupiter.api.Test;
 final class FirewallRestartTest {
   @Test
   void followedLogsLoseAndRepeatNoLine() throws IOException {
-    try (Cluster cluster = Cluster.up(FirewallRestartTest.class, "--nodes", "2")) {
+    try (Cluster cluster =
+        Cluster.up(FirewallRestartTest.class, "--nodes", "3", "--managers", "2")) {
       ServiceCommands services = new ServiceCommands(cluster);
       services.create(
           "clock",
-          List.of("--constraint=node.hostname==n2"),
+          List.of("--constraint=node.hostname==n3"),
           "sh",
           "-c",
           "i=0; while :; do echo $i; i=$((i+1)); sleep 0.2; done");
@@ -31,10 +32,11 @@ final class FirewallRestartTest {
       Path ofService = cluster.state().resolve("service.log");
       Path ofTask = cluster.state().resolve("task.log");
       List<Process> followers =
-          List.of(follow(cluster, "clock", ofService), follow(cluster, task.id(), ofTask));
+          List.of(
+              follow(cluster, "n2", "clock", ofService), follow(cluster, "n1", task.id(), ofTask));
       try {
         await().until(() -> lines(ofService).size() > 1 && lines(ofTask).size() > 1);
-        forgetConnectionsToN2(cluster);
+        forgetConnectionsToN3(cluster);
         long written = cluster.meshctl("n1", List.of("service", "logs", "clock")).lines().count();
         for (Path log : List.of(ofService, ofTask)) {
           await().until(() -> lines(log).size() > written + 1 || !allAlive(followers));
@@ -42,14 +44,19 @@ final class FirewallRestartTest {
           assertEquals(IntStream.range(0, lines.size()).mapToObj("%d"::formatted).toList(), lines);
           assertTrue(allAlive(followers));
         }
+
+        // The log that n2 follows does not depend on the leader.
+        cluster.kill("n1");
+        int before = lines(ofService).size();
+        await().until(() -> lines(ofService).size() > before + 5);
       } finally {
         followers.forEach(Process::destroy);
       }
     }
   }
 
-  private static Process follow(Cluster cluster, String name, Path output) {
-    return cluster.background(output, "n1", "meshctl", "service", "logs", "--raw", "-f", name);
+  private static Process follow(Cluster cluster, String node, String name, Path output) {
+    return cluster.background(output, node, "meshctl", "service", "logs", "--raw", "-f", name);
   }
 
   private static boolean allAlive(List<Process> processes) {
@@ -62,15 +69,15 @@ final class FirewallRestartTest {
     return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
   }
 
-  private static void forgetConnectionsToN2(Cluster cluster) {
+  private static void forgetConnectionsToN3(Cluster cluster) {
     String ports =
         cluster
-            .sh("n1", "ss -Htn state established dst " + Cluster.address("n2") + ":2377")
+            .sh("n3", "ss -Htn state established sport = :2377")
             .lines()
-            .map(line -> line.strip().split("\\s+", -1)[2].replaceFirst(".*:", ""))
+            .map(line -> line.strip().split("\\s+", -1)[3].replaceFirst(".*:", ""))
             .collect(joining(","));
     cluster.sh(
-        "n2",
+        "n3",
         """
         nft 'add table inet wall
           add chain inet wall received { type filter hook input priority 0; }

@@ -1,25 +1,26 @@
 package io.meshd.daemon.cluster.control;
 
-import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
- * A long-lived streaming response from a node to the leader. It ends when the leader sees the node
+ * A long-lived streaming response from a node to a manager. It ends when the manager sees the node
  * down: a machine that loses its power closes no connection.
  */
 public final class StreamedResponse {
   private static final Duration POLL = Duration.ofMillis(500);
 
   private final NodeReader nodes;
-  private final Proposer leader;
+  private final Supplier<ClusterState> states;
 
-  public StreamedResponse(NodeReader nodes, Proposer leader) {
+  public StreamedResponse(NodeReader nodes, Supplier<ClusterState> states) {
     this.nodes = nodes;
-    this.leader = leader;
+    this.states = states;
   }
 
   /** Reads an answer to its end. */
@@ -58,10 +59,10 @@ public final class StreamedResponse {
   /** Ends a blocked read of the answer when the node is down or removed. */
   private void closeOnceDown(String nodeId, InputStream answer, AtomicBoolean down) {
     try {
-      NodeRecord node = leader.state().nodes().get(nodeId);
+      NodeRecord node = states.get().nodes().get(nodeId);
       while (node != null && !node.lost()) {
         Thread.sleep(POLL);
-        node = leader.state().nodes().get(nodeId);
+        node = states.get().nodes().get(nodeId);
       }
       down.set(true);
       answer.close();

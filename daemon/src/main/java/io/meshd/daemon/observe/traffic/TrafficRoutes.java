@@ -109,7 +109,7 @@ public final class TrafficRoutes {
       NodeRecord node, Traffic.Question question, DocumentLines lines, Proposer leader)
       throws IOException, InterruptedException {
     boolean ended =
-        new StreamedResponse(cluster.nodes(), leader)
+        new StreamedResponse(cluster.nodes(), leader::state)
             .read(
                 node,
                 CALL,

@@ -3,10 +3,11 @@ package io.meshd.daemon.rest.logs;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
-import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.request.Lookup;
@@ -22,12 +23,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Logs of services and tasks. The leader gathers them from its own tasks and, over {@link
- * RemoteLogs#CALL}, from other nodes, each source on its own virtual thread. Lines of different
- * tasks are sent in the order of their arrival.
+ * Logs of services and tasks. The leader gathers them, or for a followed log the manager that was
+ * asked: from its own tasks and, over {@link RemoteLogs#CALL}, from other nodes, each source on its
+ * own virtual thread. Lines of different tasks are sent in the order of their arrival.
  */
 public final class LogRoutes {
   private static final String BEHIND =
@@ -47,26 +49,53 @@ public final class LogRoutes {
   }
 
   public void addTo(Routes routes) {
-    cluster.add(routes, "GET", Paths.SERVICES + "/{id}/logs", this::service);
-    cluster.add(routes, "GET", Paths.TASKS + "/{id}/logs", this::task);
+    add(routes, Paths.SERVICES + "/{id}/logs", this::service);
+    add(routes, Paths.TASKS + "/{id}/logs", this::task);
     RemoteLogs.CALL.serve(routes, this::local);
   }
 
-  private void service(Exchange exchange, Proposer proposer) throws InterruptedException {
+  @FunctionalInterface
+  private interface Gatherer {
+    void gather(Exchange exchange, Supplier<ClusterState> states) throws InterruptedException;
+  }
+
+  /** A forwarded stream could not be reopened from its position, and would end with its leader. */
+  private void add(Routes routes, String pattern, Gatherer gatherer) {
+    SwarmControl control = cluster.control();
+    routes.add(
+        Routes.Access.LOCAL_AND_NODES,
+        "GET",
+        pattern,
+        exchange -> {
+          cluster.requireManager(exchange, ClusterAccess.WORKER);
+          if (exchange.flag("follow")
+              && !(exchange.peer() instanceof Caller.Remote)
+              && control.proposer() == null
+              && control.leaderAddress() != null) {
+            control.catchUp();
+            gatherer.gather(exchange, control::state);
+          } else {
+            cluster.dispatch(exchange, (call, leader) -> gatherer.gather(call, leader::state));
+          }
+        });
+  }
+
+  private void service(Exchange exchange, Supplier<ClusterState> states)
+      throws InterruptedException {
     LogRequest request = LogRequest.of(exchange);
-    ServiceRecord record = Lookup.service(proposer.state(), exchange.param("id"));
+    ServiceRecord record = Lookup.service(states.get(), exchange.param("id"));
     String service = record.id();
     LogMerge merge = merge(exchange, request, record.spec().taskTemplate());
     Set<String> added = new HashSet<>();
     Set<String> down = new HashSet<>();
-    addNewTasks(merge, request, service, proposer, added);
+    addNewTasks(merge, request, service, states, added);
     while (request.selection().follow()
         && !request.isOver()
         && !merge.stopped()
-        && proposer.state().services().containsKey(service)) {
-      warnOfNodes(merge, service, proposer.state(), down);
+        && states.get().services().containsKey(service)) {
+      warnOfNodes(merge, service, states.get(), down);
       Thread.sleep(SEARCH_INTERVAL);
-      addNewTasks(merge, request.withAllLines(), service, proposer, added);
+      addNewTasks(merge, request.withAllLines(), service, states, added);
     }
     if (request.selection().follow() && !request.isOver()) {
       merge.forgetMissing(); // logs that were missing at some time, of a service that is gone now
@@ -76,8 +105,12 @@ public final class LogRoutes {
 
   /** Adds the logs of the service's tasks that have started and are not added yet. */
   private void addNewTasks(
-      LogMerge merge, LogRequest request, String service, Proposer leader, Set<String> added) {
-    ClusterState state = leader.state();
+      LogMerge merge,
+      LogRequest request,
+      String service,
+      Supplier<ClusterState> states,
+      Set<String> added) {
+    ClusterState state = states.get();
     if (merge.isBehind(state.tasks()::containsKey)) {
       // A stalled client would keep the log of every later task open. The warning waits for it.
       started(service, state)
@@ -92,9 +125,9 @@ public final class LogRoutes {
         .forEach(
             task -> {
               if (request.selection().follow() && !isHere(task)) {
-                merge.add(task, sink -> remote.follow(task, request, sink, leader));
+                merge.add(task, sink -> remote.follow(task, request, sink, states));
               } else {
-                add(merge, request, task, leader);
+                add(merge, request, task, states);
               }
             });
   }
@@ -129,15 +162,15 @@ public final class LogRoutes {
             });
   }
 
-  private void task(Exchange exchange, Proposer proposer) throws InterruptedException {
+  private void task(Exchange exchange, Supplier<ClusterState> states) throws InterruptedException {
     LogRequest request = LogRequest.of(exchange);
-    ClusterState state = proposer.state();
+    ClusterState state = states.get();
     TaskRecord task = Lookup.task(state, exchange.param("id"));
     LogMerge merge = merge(exchange, request, task.spec());
     if (task.nodeId().isEmpty()) {
       merge.missing("task " + task.id() + " has not been scheduled");
     } else if (isAvailable(task, state, merge)) {
-      add(merge, request, task, proposer);
+      add(merge, request, task, states);
     }
     merge.await();
   }
@@ -169,12 +202,13 @@ public final class LogRoutes {
     return false;
   }
 
-  private void add(LogMerge merge, LogRequest request, TaskRecord task, Proposer leader) {
-    NodeRecord node = leader.state().nodes().get(task.nodeId());
+  private void add(
+      LogMerge merge, LogRequest request, TaskRecord task, Supplier<ClusterState> states) {
+    NodeRecord node = states.get().nodes().get(task.nodeId());
     if (isHere(task)) {
       merge.add(task, sink -> copyLocal(task.id(), request, sink));
     } else if (node != null) {
-      merge.add(task, sink -> remote.copy(node, task.id(), request, sink, leader));
+      merge.add(task, sink -> remote.copy(node, task.id(), request, sink, states));
     }
   }
 
@@ -187,7 +221,7 @@ public final class LogRoutes {
     }
   }
 
-  /** Sends the log of a task on this node to the leader. */
+  /** Sends the log of a task on this node to a manager. */
   private void local(Exchange exchange, RemoteLogs.Asked asked)
       throws IOException, InterruptedException {
     TaskLogs tasks = local.find().orElse(null);

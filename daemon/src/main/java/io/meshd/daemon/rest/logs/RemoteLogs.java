@@ -1,7 +1,6 @@
 package io.meshd.daemon.rest.logs;
 
 import com.google.common.base.Throwables;
-import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.StreamedResponse;
@@ -16,9 +15,10 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the logs of other nodes' tasks on the leader. */
+/** Reads the logs of other nodes' tasks on a manager. */
 final class RemoteLogs {
 
   static final NodeCall<Asked> CALL =
@@ -58,9 +58,13 @@ final class RemoteLogs {
 
   /** Copies a log until it ends; fails when its node goes down before. */
   void copy(
-      NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+      NodeRecord node,
+      String taskId,
+      LogRequest request,
+      TaskLogs.LogSink sink,
+      Supplier<ClusterState> states)
       throws IOException, InterruptedException {
-    if (!copyWhileUp(node, taskId, request, new LogPosition(), sink, leader)) {
+    if (!copyWhileUp(node, taskId, request, new LogPosition(), sink, states)) {
       throw new IOException(unavailable(node));
     }
   }
@@ -75,13 +79,13 @@ final class RemoteLogs {
       LogRequest request,
       LogPosition position,
       TaskLogs.LogSink sink,
-      Proposer leader)
+      Supplier<ClusterState> states)
       throws IOException, InterruptedException {
     int shortLived = 0;
     while (true) {
       long began = System.nanoTime();
       try {
-        return copyOnce(node, taskId, position.rest(request).selection(), position, sink, leader);
+        return copyOnce(node, taskId, position.rest(request).selection(), position, sink, states);
       } catch (IOException e) {
         shortLived = System.nanoTime() - began < DETECTION.toNanos() ? shortLived + 1 : 0;
         if (!request.selection().follow() || !isLostConnection(e) || shortLived > MAX_SHORT_LIVED) {
@@ -105,10 +109,10 @@ final class RemoteLogs {
       TaskLogs.Selection wanted,
       LogPosition position,
       TaskLogs.LogSink sink,
-      Proposer leader)
+      Supplier<ClusterState> states)
       throws IOException, InterruptedException {
     try {
-      return new StreamedResponse(nodes, leader)
+      return new StreamedResponse(nodes, states)
           .read(
               node,
               CALL,
@@ -135,22 +139,23 @@ final class RemoteLogs {
    * Follows the log of a service's task until the task has ended or the service is removed. After
    * an absence of the node, the log continues after the last line that was copied.
    */
-  void follow(TaskRecord task, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+  void follow(
+      TaskRecord task, LogRequest request, TaskLogs.LogSink sink, Supplier<ClusterState> states)
       throws IOException, InterruptedException {
     LogPosition position = new LogPosition();
-    NodeRecord node = awaitNode(task, request, leader);
+    NodeRecord node = awaitNode(task, request, states);
     while (node != null) {
       try {
-        boolean ended = copyWhileUp(node, task.id(), request, position, sink, leader);
-        if (ended && !isAway(task, leader, Duration.ZERO)) {
+        boolean ended = copyWhileUp(node, task.id(), request, position, sink, states);
+        if (ended && !isAway(task, states, Duration.ZERO)) {
           return;
         }
       } catch (IOException e) {
-        if (!isAway(task, leader, DETECTION)) {
+        if (!isAway(task, states, DETECTION)) {
           throw e;
         }
       }
-      node = awaitNode(task, request, leader);
+      node = awaitNode(task, request, states);
     }
   }
 
@@ -159,9 +164,10 @@ final class RemoteLogs {
    * is up.
    */
   private static @Nullable NodeRecord awaitNode(
-      TaskRecord task, LogRequest request, Proposer leader) throws InterruptedException {
+      TaskRecord task, LogRequest request, Supplier<ClusterState> states)
+      throws InterruptedException {
     while (true) {
-      ClusterState state = leader.state();
+      ClusterState state = states.get();
       NodeRecord node = state.nodes().get(task.nodeId());
       if (node == null || !state.services().containsKey(task.serviceId())) {
         return null;
@@ -177,11 +183,11 @@ final class RemoteLogs {
   }
 
   /** Whether the task's node is not ready, now or within a time. */
-  private static boolean isAway(TaskRecord task, Proposer leader, Duration within)
+  private static boolean isAway(TaskRecord task, Supplier<ClusterState> states, Duration within)
       throws InterruptedException {
     long end = System.nanoTime() + within.toNanos();
     while (true) {
-      NodeRecord node = leader.state().nodes().get(task.nodeId());
+      NodeRecord node = states.get().nodes().get(task.nodeId());
       if (node == null || !node.responds()) {
         return true;
       }

@@ -171,7 +171,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     AtomicReference<Moves.Report> last =
         new AtomicReference<>(Moves.Report.failed(target.hostname() + " is down"));
     try {
-      new StreamedResponse(cluster.nodes(), proposer)
+      new StreamedResponse(cluster.nodes(), proposer::state)
           .read(
               target,
               VolumeCalls.RECEIVE,
