@@ -68,7 +68,7 @@ final class UpgradeRules {
   }
 
   /** The upgrade has left the source of a port, and the next update changes it in place. */
-  void assertUpdateChangesClientAddress() {
+  void assertUpdateChangesClientAddress(OpenConnections connections) {
     Task task = services.awaitTask("echo");
     String advice = "meshctl service update echo";
     await().until(() -> cluster.meshctl("n1", "doctor").out(), out -> out.contains(advice));
@@ -80,9 +80,7 @@ final class UpgradeRules {
         update.ok() && update.err().contains("from the ingress network (10.0.0.0/24)"),
         update.err());
     await().until(() -> cluster.meshctl(trace).contains("sees the node's address 10.0.0."));
-    cluster.sh(
-        "client",
-        "echo hello | nc -N -w 30 " + Cluster.address("n2") + " " + ECHO_PORT + " | grep hello");
+    connections.open("n3", ECHO_PORT, 2);
     assertEquals(task, services.awaitTask("echo"));
   }
 

@@ -216,7 +216,7 @@ class UpgradeTest {
 
         nodes.upgrade("n4");
         assertMixWorks(nodes, workload, rules, "all-new");
-        rules.assertUpdateChangesClientAddress();
+        rules.assertUpdateChangesClientAddress(connections);
       } finally {
         Files.createFile(stopFile);
       }
