@@ -21,6 +21,7 @@ import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.RoundTrip;
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.ipam.AddressSet;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
@@ -28,6 +29,7 @@ import io.meshd.ipam.DualStackSubnet;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Ipv6;
 import io.meshd.ipam.Mac;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import java.io.File;
 import java.net.Socket;
 import java.time.InstantSource;
@@ -36,6 +38,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -350,6 +354,23 @@ class PackageArrowsTest {
             target(nameMatching("wait|timedWait"))
                 .and(not(target(rawParameterTypes(new String[0])))))
         .because("a virtual thread can miss that timeout: use ChangeSignal")
+        .check(CLASSES);
+  }
+
+  @Test
+  void backgroundWorkSurvivesAShortageOfThreads() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(ROOT + "..", "io.meshd.dataplane..")
+        .and()
+        .doNotBelongToAnyOf(EventLoopGuard.class)
+        .should()
+        .callConstructorWhere(target(owner(assignableTo(MultiThreadIoEventLoopGroup.class))))
+        .orShould()
+        .callMethod(CompletableFuture.class, "delayedExecutor", long.class, TimeUnit.class)
+        .orShould()
+        .callMethod(CompletableFuture.class, "runAsync", Runnable.class)
+        .because("the thread may be refused: use EventLoopGuard, or a virtual thread")
         .check(CLASSES);
   }
 

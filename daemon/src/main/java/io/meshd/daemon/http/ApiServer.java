@@ -92,8 +92,11 @@ public final class ApiServer implements AutoCloseable {
   private final RouteTable routes = new RouteTable();
   private final BodyBudget bodies = new BodyBudget(Runtime.getRuntime().maxMemory());
   private final MultiThreadIoEventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(
-          2, new DefaultThreadFactory("meshd-http", true), HalfCloseIoHandler.newFactory());
+      EventLoopGuard.newGroup(
+          "the API",
+          2,
+          new DefaultThreadFactory("meshd-http", true),
+          HalfCloseIoHandler.newFactory());
 
   /** Loops with channels; the others have no thread yet. */
   private final Set<EventLoop> usedLoops = ConcurrentHashMap.newKeySet();
@@ -150,7 +153,6 @@ public final class ApiServer implements AutoCloseable {
   public ApiServer(Settings settings) {
     this.settings = settings;
     this.versions = new ApiVersions(settings.oldestVersion(), settings.newestVersion());
-    EventLoopGuard.exitOnDeath("the API", loops);
   }
 
   public Routes routes() {

@@ -57,13 +57,14 @@ final class CallerContext extends AbstractThreadContext {
     return Thread.currentThread().equals(runner);
   }
 
-  /** Runs the task on the common pool, because the JDK has one thread for all timers. */
+  /** Runs the task on a thread of its own, because the JDK has one thread for all timers. */
   @Override
   public Scheduled schedule(Duration delay, Runnable task) {
     CompletableFuture<Void> scheduled =
         CompletableFuture.runAsync(
             () -> execute(task),
-            CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS));
+            CompletableFuture.delayedExecutor(
+                delay.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread));
     return () -> scheduled.cancel(false);
   }
 

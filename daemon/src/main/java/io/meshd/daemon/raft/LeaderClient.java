@@ -19,7 +19,8 @@ final class LeaderClient {
   private static final long PAUSE_MILLIS = 25;
   private static final long REFUSAL_NANOS = Duration.ofSeconds(1).toNanos();
   static final Executor LATER =
-      CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(
+          PAUSE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   private final Supplier<@Nullable MemberId> leader;
   private final TimeLimit attemptLimit;
@@ -99,7 +100,7 @@ final class LeaderClient {
    */
   void leaderElected() {
     // Not on the caller's thread, which is Raft's: code that waits for the answers runs here.
-    var _ = CompletableFuture.runAsync(() -> unanswered.forEach(Runnable::run));
+    Thread.startVirtualThread(() -> unanswered.forEach(Runnable::run));
   }
 
   private void endIfReplaced(CompletableFuture<?> answer, MemberId asked) {

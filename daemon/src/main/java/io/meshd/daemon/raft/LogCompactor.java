@@ -3,6 +3,7 @@ package io.meshd.daemon.raft;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.meshd.dataplane.sys.ThreadShortage;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.time.Duration;
@@ -103,7 +104,13 @@ final class LogCompactor implements AutoCloseable {
     if (snapshot == null || closed) {
       running = false;
     } else {
-      writer = Thread.ofPlatform().daemon().name("raft-snapshot").start(() -> write(snapshot));
+      ThreadShortage.runEventually(this::startWriter, () -> write(snapshot));
+    }
+  }
+
+  private synchronized void startWriter(Runnable work) {
+    if (!closed) {
+      writer = Thread.ofPlatform().daemon().name("raft-snapshot").start(work);
     }
   }
 

@@ -152,10 +152,13 @@ public final class LoopDataplane implements Dataplane {
       throws IOException {
     int count = mainLoops + (shared.steering() == null ? 0 : 1);
     MultiThreadIoEventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(
-            count, new DefaultThreadFactory("meshd-data", true), EpollIoHandler.newFactory());
+        EventLoopGuard.newGroup(
+            "forwarding",
+            count,
+            new DefaultThreadFactory("meshd-data", true),
+            EpollIoHandler.newFactory());
     opened.add(() -> group.shutdownGracefully(0, 5, TimeUnit.SECONDS).syncUninterruptibly());
-    EventLoopGuard.exitOnDeath("forwarding", group);
+
     List<DataLoop> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       boolean isLight = i == mainLoops;

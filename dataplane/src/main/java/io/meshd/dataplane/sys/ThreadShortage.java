@@ -1,13 +1,15 @@
 package io.meshd.dataplane.sys;
 
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts platform threads on a node that may be at its limit of process IDs, where the JDK throws
- * an {@link OutOfMemoryError}. Virtual threads need no ID, so they do the waiting:
+ * Starts platform threads and programs on a node that may be at its limit of process IDs, where the
+ * JDK throws an {@link OutOfMemoryError}. Virtual threads need no ID, so they do the waiting:
  *
  * <ul>
  *   <li>Work that nobody waits for starts as soon as there is a thread.
@@ -33,6 +35,25 @@ public final class ThreadShortage {
       thread.start();
     }
     return thread;
+  }
+
+  /**
+   * Starts a program, by the rules of {@link #start(String, Runnable)}. The JDK reports a refused
+   * process as it does a missing file; a thread that is refused too tells them apart.
+   */
+  public static Process start(ProcessBuilder program) throws IOException {
+    try {
+      return program.start();
+    } catch (IOException _) {
+      try {
+        start("process-check", () -> {}).join();
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException(
+            "interrupted while starting " + program.command().getFirst());
+      }
+      return program.start();
+    }
   }
 
   /** Runs work on a new thread, now or after the shortage. Does not block. */

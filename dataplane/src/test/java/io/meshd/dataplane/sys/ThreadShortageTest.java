@@ -1,8 +1,15 @@
 package io.meshd.dataplane.sys;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.epoll.EpollIoHandler;
+import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,5 +32,28 @@ final class ThreadShortageTest {
         done::countDown);
     done.await();
     assertEquals(3, attempts.get());
+  }
+
+  @Test
+  void refusedEventLoopRunsItsTasksLater() throws Exception {
+    AtomicInteger attempts = new AtomicInteger();
+    ThreadFactory threads =
+        work ->
+            Thread.ofPlatform()
+                .stackSize(attempts.incrementAndGet() < 2 ? REFUSED_STACK : 0)
+                .unstarted(work);
+    EventLoopGroup loops =
+        EventLoopGuard.newGroup("a test", 1, threads, EpollIoHandler.newFactory());
+    try {
+      assertEquals("done", loops.submit(() -> "done").get());
+      assertEquals(2, attempts.get());
+    } finally {
+      loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).sync();
+    }
+  }
+
+  @Test
+  void missingProgramIsNoShortage() {
+    assertThrows(IOException.class, () -> ThreadShortage.start(new ProcessBuilder("/nonexistent")));
   }
 }

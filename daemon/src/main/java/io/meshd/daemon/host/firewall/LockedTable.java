@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -84,7 +85,7 @@ final class LockedTable {
     command.addAll(List.of(ToolRun.find("nft"), "--interactive"));
     ProcessBuilder builder = new ProcessBuilder(command).redirectOutput(Redirect.DISCARD);
     builder.environment().put("HOME", "/nonexistent"); // nft would write its history there
-    Process nft = builder.start();
+    Process nft = ThreadShortage.start(builder);
     owner = nft;
     FutureTask<Boolean> created =
         new FutureTask<>(

@@ -19,6 +19,9 @@ public final class ErrorList {
       step.run();
     } catch (IOException e) {
       add(e);
+    } catch (OutOfMemoryError e) {
+      // A refused thread, process or buffer; a full heap ends the JVM instead.
+      found.add(String.valueOf(e.getMessage()));
     }
   }
 

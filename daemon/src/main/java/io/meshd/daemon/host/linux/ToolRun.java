@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.linux;
 
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,7 @@ public record ToolRun(int exit, String out, String err) {
    * @throws IOException when it cannot be started, or does not end within 30 s and is killed
    */
   public static ToolRun run(List<String> command, String input) throws IOException {
-    Process process = new ProcessBuilder(command).start();
+    Process process = ThreadShortage.start(new ProcessBuilder(command));
     try {
       FutureTask<byte[]> out = reader(process.getInputStream());
       FutureTask<byte[]> err = reader(process.getErrorStream());

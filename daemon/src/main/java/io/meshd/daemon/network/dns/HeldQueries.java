@@ -39,7 +39,9 @@ final class HeldQueries {
       }
     }
     names = all;
-    CompletableFuture.delayedExecutor(limit.toNanos(), TimeUnit.NANOSECONDS).execute(this::release);
+    CompletableFuture.delayedExecutor(
+            limit.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread)
+        .execute(this::release);
   }
 
   private static void add(Set<String> all, String name) {

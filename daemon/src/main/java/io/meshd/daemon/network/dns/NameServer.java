@@ -100,9 +100,7 @@ public final class NameServer implements AutoCloseable {
     ThreadFactory fast =
         task -> threads.newThread(() -> FastThreadLocalThread.runWithFastThreadLocal(task));
     MultiThreadIoEventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(
-            1, fast, ErrorProofIoHandler.factory(EpollIoHandler.newFactory()));
-    EventLoopGuard.exitOnDeath("DNS", group);
+        EventLoopGuard.newGroup("DNS", 1, fast, EpollIoHandler.newFactory());
     // Starts the thread now, because it inherits the namespace of the thread that starts it.
     EventLoop loop = group.next();
     loop.submit(() -> {}).syncUninterruptibly();

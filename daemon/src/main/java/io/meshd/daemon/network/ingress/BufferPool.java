@@ -5,6 +5,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,10 +30,16 @@ final class BufferPool {
 
   static final long NONE = 0;
 
+  /** The pause after a refused allocation, which makes the loop wait for the garbage collector. */
+  private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
   private final Map<Long, MemorySegment> buffers = new HashMap<>();
   private final long[] free;
   private int freeCount;
-  private int limit;
+  private final int limit;
+
+  /** No buffer is allocated before this time. */
+  private long pausedUntilNanos = System.nanoTime();
 
   /** {@code limit}: limit for this pool, at least 1. */
   BufferPool(int limit) {
@@ -49,19 +56,18 @@ final class BufferPool {
     if (freeCount > 0) {
       return free[--freeCount];
     }
-    if (buffers.size() == limit) {
+    if (buffers.size() == limit || System.nanoTime() - pausedUntilNanos < 0) {
       return NONE;
     }
     MemorySegment buffer;
     try {
       buffer = Arena.ofAuto().allocate(SIZE, 4096);
     } catch (OutOfMemoryError e) {
-      // Each further attempt would make the loop wait for the garbage collector.
-      limit = buffers.size();
+      pausedUntilNanos = System.nanoTime() + PAUSE_NANOS;
       LOG.warn(
           "cannot allocate more proxy buffers for published ports; this event loop stays at"
-              + " {} buffers: {}",
-          limit,
+              + " {} buffers for five minutes: {}",
+          buffers.size(),
           e.toString());
       return NONE;
     }

@@ -46,7 +46,8 @@ final class ProxyLoops {
                 () -> FastThreadLocalThread.runWithFastThreadLocal(task));
     List<Poller> pollers = new ArrayList<>();
     group =
-        new MultiThreadIoEventLoopGroup(
+        EventLoopGuard.newGroup(
+            "published ports",
             count,
             threads,
             executor -> {
@@ -54,7 +55,7 @@ final class ProxyLoops {
               pollers.add(poller);
               return poller;
             });
-    EventLoopGuard.exitOnDeath("published ports", group);
+
     for (EventExecutor executor : group) {
       loops.add(
           new ProxyLoop(

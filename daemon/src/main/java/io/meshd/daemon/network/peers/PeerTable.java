@@ -139,7 +139,8 @@ final class PeerTable implements GossipListener {
   private void beginStall(String node) {
     Object death = new Object();
     recentlyDead.put(node, death);
-    CompletableFuture.delayedExecutor(stallLimit.toNanos(), TimeUnit.NANOSECONDS)
+    CompletableFuture.delayedExecutor(
+            stallLimit.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread)
         .execute(() -> endStall(node, death));
   }
 

@@ -11,7 +11,6 @@ import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.group.ChannelGroup;
@@ -48,7 +47,8 @@ public final class ManagerTransport implements RaftTransport {
 
   /** Delays failures, because Raft's client repeats a failed request at once. */
   static final Executor LATER =
-      CompletableFuture.delayedExecutor(REFUSAL_MILLIS, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(
+          REFUSAL_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   /**
    * How long the transport waits for another manager.
@@ -72,8 +72,8 @@ public final class ManagerTransport implements RaftTransport {
   private final Map<String, PeerLink> peers = new ConcurrentHashMap<>();
   private final ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private final EventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(
-          1, new DefaultThreadFactory("meshd-managers", true), EpollIoHandler.newFactory());
+      EventLoopGuard.newGroup(
+          "Raft", 1, new DefaultThreadFactory("meshd-managers", true), EpollIoHandler.newFactory());
 
   /**
    * @param self this node's ID
@@ -104,7 +104,6 @@ public final class ManagerTransport implements RaftTransport {
     this.addresses = addresses;
     this.admission = new Admission(managers, counters);
     loops.forEach(IdleLoops::letSleep);
-    EventLoopGuard.exitOnDeath("Raft", loops);
   }
 
   /** Takes over accepted channels of the control port whose client selected {@link #PROTOCOL}. */

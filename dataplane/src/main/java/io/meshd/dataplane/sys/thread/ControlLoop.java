@@ -1,5 +1,6 @@
 package io.meshd.dataplane.sys.thread;
 
+import io.meshd.dataplane.sys.ThreadShortage;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -136,13 +137,25 @@ public final class ControlLoop implements AutoCloseable {
     return this;
   }
 
-  /** Does nothing if the loop has been started or stopped. */
+  /** Starts the loop as soon as there is a thread, unless it has been started or stopped. */
   public synchronized void start() {
-    if (thread == null && !stopped) {
-      RUNNING.add(this);
-      Thread created = threads.name(name).unstarted(this::run);
-      thread = created;
+    if (!stopped && thread == null && RUNNING.add(this)) {
+      ThreadShortage.runEventually(this::startThread, this::run);
+    }
+  }
+
+  private synchronized void startThread(Runnable work) {
+    if (stopped) {
+      RUNNING.remove(this);
+      return;
+    }
+    Thread created = threads.name(name).unstarted(work);
+    thread = created; // before the first pass, which may ask isCaller
+    try {
       created.start();
+    } catch (OutOfMemoryError e) {
+      thread = null;
+      throw e;
     }
   }
 
@@ -198,7 +211,7 @@ public final class ControlLoop implements AutoCloseable {
   /** Runs {@code heartbeat}, unless the thread has died. */
   public void runIfAlive(Runnable heartbeat) {
     Thread running = thread;
-    if (stopped || (running != null && running.isAlive())) {
+    if (stopped || (running == null ? RUNNING.contains(this) : running.isAlive())) {
       heartbeat.run();
     }
   }

@@ -1,4 +1,4 @@
-package io.meshd.daemon.network.dns;
+package io.meshd.dataplane.loop;
 
 import io.netty.channel.IoHandle;
 import io.netty.channel.IoHandler;
@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps an event loop alive when a channel throws an {@link Error}, such as OutOfMemoryError.
- * Netty's own handler passes it on, which ends the loop with all its channels. The query that was
- * being read is lost; its client asks again.
+ * Netty's own handler passes it on, which ends the loop with all its channels. What was being read
+ * may be lost, as on the network.
  */
 final class ErrorProofIoHandler implements IoHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ErrorProofIoHandler.class);
@@ -40,7 +40,7 @@ final class ErrorProofIoHandler implements IoHandler {
       if (errors == 1 || now - logged > LOG_NANOS) {
         logged = now;
         LOG.error(
-            "failed to read DNS queries ({} failures since startup); the DNS server keeps running",
+            "failed to read from a socket ({} failures since startup); its event loop keeps running",
             errors,
             e);
       }

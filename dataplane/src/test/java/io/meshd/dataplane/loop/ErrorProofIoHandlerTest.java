@@ -1,4 +1,4 @@
-package io.meshd.daemon.network.dns;
+package io.meshd.dataplane.loop;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
