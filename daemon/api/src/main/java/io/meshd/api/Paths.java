@@ -135,6 +135,9 @@ public final class Paths {
   /** The {@link NodeContainer}s of the node {@code {id}}. */
   public static final String NODE_CONTAINERS = MESH + "/nodes/{id}/containers";
 
+  /** The {@link DefaultHostIps} of the node {@code {id}}. */
+  public static final String NODE_HOST_IPS = MESH + "/nodes/{id}/default-host-ips";
+
   public static final String GOSSIP = MESH + "/gossip";
 
   /** {@code GET}: {@link Mesh.GossipKeys}, for root only. */

@@ -167,6 +167,9 @@ public final class CommandFormat {
   /** Published ports that connect from the nodes' addresses on the ingress network. */
   public static final int INGRESS_SOURCE = 17;
 
+  /** Nodes that tell their Engine's default address for ports. */
+  public static final int COMPOSE_ORDER = 17;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = HELD_SLOTS;
 

@@ -1,12 +1,10 @@
 package io.meshd.daemon.meshctl;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import java.util.List;
 import java.util.stream.Stream;
@@ -19,19 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The decisions of {@code stack deploy --compose}. {@code ComposeProjectsTest} has the real
  * Compose.
  */
-class ComposeDeployTest extends MeshctlOnSimulation {
+class ComposeDeployTest extends ComposeOnSimulation {
   private static final String VOLUME = "volumes: [{type: volume, source: data, target: /data}]";
   private static final String NODE_LABEL = "meshd.compose.project.s";
-
-  private MeshctlResult compose(String services, String... flags) {
-    return composeWith("{}", services, flags);
-  }
-
-  private MeshctlResult composeWith(String rest, String services, String... flags) {
-    return run(
-        "stack deploy --compose " + String.join(" ", flags) + " s",
-        new ResolvedProject(services, rest));
-  }
 
   private static String shop(String migration, String web) {
     return """
@@ -43,21 +31,6 @@ class ComposeDeployTest extends MeshctlOnSimulation {
           depends_on: {migrate: {condition: service_completed_successfully}}
         """
         .formatted(VOLUME, migration, web);
-  }
-
-  private String services() {
-    return meshctl("service ls --format {{.Name}}").replace('\n', ' ');
-  }
-
-  private JsonNode spec(String service) {
-    return assertDoesNotThrow(() -> get("/services/" + service)).path("Spec");
-  }
-
-  private void assertUnchangedAfter(Runnable command) {
-    pass(60);
-    long version = machine.state().version();
-    command.run();
-    assertEquals(version, machine.state().version());
   }
 
   @Test
@@ -277,6 +250,7 @@ class ComposeDeployTest extends MeshctlOnSimulation {
       deploy: {labels: {io.meshd.allow-form: db}} | services.web: unknown label
       ports: [{target: 80, published: "8099"}] | in use by nginx
       scale: 2, ports: [{target: 80, published: "80", host_ip: 127.0.0.1}] | only one task
+      deploy: {rollback_config: {order: start-first}}, ports: [{target: 80, published: "80", host_ip: 127.0.0.1}] | only one task
           image: NGINX | services.web.image
           mem_limit: "512" | services.web: invalid memory value
       """)

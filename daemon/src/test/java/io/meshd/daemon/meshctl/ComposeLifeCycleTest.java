@@ -1,20 +1,15 @@
 package io.meshd.daemon.meshctl;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.common.hash.Hashing;
 import io.meshd.api.NodeContainer;
-import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
-import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,10 +17,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,65 +27,15 @@ import org.junit.jupiter.params.provider.CsvSource;
  * What the services of a Compose project keep, and how a project of 0.7 is converted. {@code
  * ComposeOracleTest} compares the result with the real Compose.
  */
-class ComposeLifeCycleTest extends MeshctlOnSimulation {
+class ComposeLifeCycleTest extends ComposeOnSimulation {
   private static final String SLOW = "command: [unhealthy=30s, start=100s]";
   private static final String BIND =
       "volumes: [{type: bind, source: '%s', target: /data, bind: {create_host_path: true}}]";
-
-  /** The VOLUMEs of the image, of which each task's container has those that it does not mount. */
-  private final List<String> imageVolumes = new CopyOnWriteArrayList<>();
-
-  private final List<NodeContainer> otherContainers = new CopyOnWriteArrayList<>();
-
-  @BeforeEach
-  void listContainers() {
-    server
-        .routes()
-        .add(
-            Access.LOCAL,
-            "GET",
-            Paths.NODE_CONTAINERS,
-            exchange ->
-                exchange.respond(
-                    200,
-                    Stream.concat(
-                            otherContainers.stream(),
-                            simulation
-                                .tasks(task -> task.nodeId().equals(exchange.param("id")))
-                                .stream()
-                                .map(this::container))
-                        .toList()));
-  }
-
-  private NodeContainer container(TaskRecord task) {
-    return new NodeContainer(
-        task.id(),
-        task.name(),
-        task.serviceName(),
-        null,
-        null,
-        null,
-        imageVolumes.stream()
-            .map(target -> new NodeContainer.Mounted(anonymous(task.id()), target, true))
-            .toList());
-  }
-
-  private static String anonymous(String taskId) {
-    return Hashing.sha256().hashUnencodedChars(taskId).toString();
-  }
-
-  private MeshctlResult compose(String services, String... flags) {
-    return composeAs("s", services, flags);
-  }
 
   private MeshctlResult composeAs(String stack, String services, String... flags) {
     return run(
         "stack deploy --compose %s %s".formatted(String.join(" ", flags), stack),
         new ResolvedProject(services, "{}"));
-  }
-
-  private JsonNode spec(String service) {
-    return assertDoesNotThrow(() -> get("/services/" + service)).path("Spec");
   }
 
   private String hostname(String service) {
@@ -379,23 +322,15 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
 
   /** The manager's Engine has the usual image, and the image "storing", which has a VOLUME. */
   private void givenImages() {
-    server
-        .routes()
-        .add(
-            Access.LOCAL,
-            "GET",
-            "/images/{image}/json",
-            exchange -> {
-              String image = exchange.param("image");
-              boolean stores = image.startsWith("storing") || image.startsWith("sha256:b");
-              exchange.respond(
-                  200,
-                  Map.of(
-                      "Id",
-                      "sha256:" + (stores ? "b" : "a").repeat(64),
-                      "Config",
-                      Map.of("Volumes", stores ? Map.of("/data", Map.of()) : Map.of())));
-            });
+    images =
+        image -> {
+          boolean stores = image.startsWith("storing") || image.startsWith("sha256:b");
+          return Map.of(
+              "Id",
+              "sha256:" + (stores ? "b" : "a").repeat(64),
+              "Config",
+              Map.of("Volumes", stores ? Map.of("/data", Map.of()) : Map.of()));
+        };
   }
 
   private boolean keepsVolumes(String service) {
@@ -455,15 +390,7 @@ class ComposeLifeCycleTest extends MeshctlOnSimulation {
   }
 
   private void givenVolumeOfCompose() {
-    Map<String, Object> volume =
-        Map.of("Name", "s_data", "Labels", Map.of("com.docker.compose.project", "s"));
-    server
-        .routes()
-        .add(
-            Access.LOCAL,
-            "GET",
-            "/volumes",
-            exchange -> exchange.respond(200, Map.of("Volumes", List.of(volume))));
+    volumes.add(Map.of("Name", "s_data", "Labels", Map.of("com.docker.compose.project", "s")));
   }
 
   @Test

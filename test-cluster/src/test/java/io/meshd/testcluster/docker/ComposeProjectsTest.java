@@ -338,6 +338,42 @@ class ComposeProjectsTest {
 
   @Test
   @Order(8)
+  void refusesBesideComposeThroughALinkAndWithAFileInASubdirectory() {
+    project.sh(
+        """
+        mkdir -p disk/docker; ln -s disk linked; cd linked
+        printf 'COMPOSE_FILE=docker/compose.yaml\\nWORD=hush\\n' >.env
+        echo '{services: {db: {image: busybox, network_mode: host, secrets: [word], volumes: ["./data:/data"]}},
+          secrets: {word: {environment: WORD}}}' >docker/compose.yaml
+        docker-compose create
+        """);
+    String deploy = "cd disk; meshctl stack deploy --compose --dry-run other";
+    assertSays(project.run("n1", deploy), 1, "containers of the Compose project docker exist");
+    project.sh("cd linked; docker-compose down");
+    assertSays(project.run("n1", deploy), 0, "other_word");
+  }
+
+  @Test
+  @Order(9)
+  @LongTier
+  void portStaysOnTheEnginesDefaultAddress() {
+    cluster.script("stop", "--docker", "n1").orFail();
+    project.sh(
+        "echo '{\"default-network-opts\": {\"bridge\": {\"com.docker.network.bridge.host_binding_ipv4\": \"127.0.0.1\"}}}' >/etc/docker/daemon.json");
+    cluster.script("start", "--docker", "n1").orFail();
+    project.write("port.yaml", "services: {db: {image: busybox, ports: ['5432:80']}}");
+    await()
+        .untilAsserted(
+            () ->
+                assertSays(
+                    project.run("n1", "meshctl stack deploy --compose --dry-run -c port.yaml port"),
+                    0,
+                    "5432->80/tcp on 127.0.0.1 of its node"));
+    assertEquals("", project.sh("docker network ls -qf name=meshd-port-defaults"));
+  }
+
+  @Test
+  @Order(10)
   @LongTier
   void localBuildSurvivesItsRebuildInContainerdsStore() {
     project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");

@@ -30,7 +30,7 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
       if (known.contains(source)) {
         continue;
       }
-      if (!isOnNode() && (!node.isCalled() || Path.of(source).startsWith(directory))) {
+      if (!isOnNode() && (!node.isCalled() || isInProject(source))) {
         volumes.refuse(
             "%s is a new or changed bind source: run this deploy on %s, which has the project's files"
                 .formatted(source, node.hostname()));
@@ -76,7 +76,30 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
   }
 
   private boolean isOnlyHere(Path source) {
-    return Files.exists(source) ? kindHere(source).isLocal() : source.startsWith(directory);
+    return Files.exists(source) ? kindHere(source).isLocal() : isInProject(source.toString());
+  }
+
+  private boolean isInProject(String source) {
+    return Path.of(resolved(source)).startsWith(resolved(directory.toString()));
+  }
+
+  /**
+   * A path without the symbolic links that it has on meshctl's machine. Compose keeps those by
+   * which the user has reached the project. Returns a volume's name as it is.
+   */
+  static String resolved(String source) {
+    if (!source.startsWith("/")) {
+      return source;
+    }
+    Path path = Path.of(source);
+    for (Path above = path; above != null; above = above.getParent()) {
+      try {
+        return above.toRealPath().resolve(above.relativize(path)).toString();
+      } catch (IOException _) {
+        // The rest may not exist yet.
+      }
+    }
+    return source;
   }
 
   /**

@@ -147,12 +147,13 @@ public final class ComposePlan {
       images.keepRunningVersions();
     }
     images.choose(services.values());
+    DefaultAddress usualAddress = new DefaultAddress(stack, node.id());
     for (PlannedService service : services.values()) {
       ContainerSettings.translate(service, project.directory());
       DeploySettings.translate(service);
       new MountSettings(service, root.get("volumes"), project, stack).translate();
       networks.attach(service);
-      PortSettings.translate(service, networks.isInternalOnly(service));
+      PortSettings.translate(service, networks.isInternalOnly(service), usualAddress);
       payloads.forEach(kind -> kind.attach(service));
       images.translate(service);
       lifeCycle.apply(service, images.volumes(service));

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ final class ComposeProject {
   private final ComposeProgram compose;
   private final ComposeOptions options;
   private final JsonNode model;
+  private @Nullable JsonNode probedHere;
   private @Nullable JsonNode probed;
   private @Nullable String defaultName;
 
@@ -59,9 +61,7 @@ final class ComposeProject {
   Path directory() {
     Path here = Path.of("").toAbsolutePath();
     String first =
-        options.files().isEmpty()
-            ? System.getenv().getOrDefault("COMPOSE_FILE", "").split(":", -1)[0]
-            : options.files().getFirst();
+        options.files().isEmpty() ? firstFileOfEnvironment() : options.files().getFirst();
     if (!first.isEmpty()) {
       return here.resolve(first, "..").normalize();
     }
@@ -73,9 +73,24 @@ final class ComposeProject {
     return here;
   }
 
-  /** The value of a variable that is the source of a secret or config; empty if it has none. */
+  private String firstFileOfEnvironment() {
+    JsonNode variables = probeHere().path("environment");
+    String separator = variables.path("COMPOSE_PATH_SEPARATOR").asText("");
+    return variables
+        .path("COMPOSE_FILE")
+        .asText("")
+        .split(Pattern.quote(separator.isEmpty() ? ":" : separator), -1)[0];
+  }
+
+  /**
+   * The value of a variable that is the source of a secret or config; empty if it has none. Without
+   * a named file, Compose reads the .env of the current directory before that of the project's.
+   */
   String variable(String name) {
-    return probe().path("environment").path(name).asText("");
+    String ofProject = probe().path("environment").path(name).asText("");
+    return options.files().isEmpty()
+        ? probeHere().path("environment").path(name).asText(ofProject)
+        : ofProject;
   }
 
   /** What a missing {@code create_host_path} means: old versions omit false, and new ones true. */
@@ -83,25 +98,34 @@ final class ComposeProject {
     return probe().at("/volumes/0/bind/create_host_path").isMissingNode();
   }
 
-  /** Lets Compose resolve a service that shows what the model leaves out. */
+  private JsonNode probeHere() {
+    if (probedHere == null) {
+      probedHere = probe(Path.of("").toAbsolutePath());
+    }
+    return probedHere;
+  }
+
   private JsonNode probe() {
     if (probed == null) {
-      ObjectNode file = Json.MAPPER.createObjectNode();
-      ObjectNode service = file.withObject("/services/probe").put("image", "probe");
-      service.putArray("volumes").add("/probe:/probe");
-      Stream.of("secrets", "configs")
-          .flatMap(kind -> model.path(kind).valueStream())
-          .filter(payload -> payload.has("environment"))
-          .forEach(
-              payload ->
-                  service.withObject("/environment").putNull(payload.path("environment").asText()));
-      List<String> flags =
-          flags(
-              List.of("-"),
-              "--project-name=" + options.stack(),
-              "--project-directory=" + directory());
-      probed = compose.config(flags, file.toString(), _ -> {}).at("/services/probe");
+      probed = directory().equals(Path.of("").toAbsolutePath()) ? probeHere() : probe(directory());
     }
     return probed;
+  }
+
+  /** Lets Compose resolve a service that shows what the model leaves out. */
+  private JsonNode probe(Path directory) {
+    ObjectNode file = Json.MAPPER.createObjectNode();
+    ObjectNode service = file.withObject("/services/probe").put("image", "probe");
+    service.putArray("volumes").add("/probe:/probe");
+    ObjectNode variables =
+        service.putObject("environment").putNull("COMPOSE_FILE").putNull("COMPOSE_PATH_SEPARATOR");
+    Stream.of("secrets", "configs")
+        .flatMap(kind -> model.path(kind).valueStream())
+        .filter(payload -> payload.has("environment"))
+        .forEach(payload -> variables.putNull(payload.path("environment").asText()));
+    List<String> flags =
+        flags(
+            List.of("-"), "--project-name=" + options.stack(), "--project-directory=" + directory);
+    return compose.config(flags, file.toString(), _ -> {}).at("/services/probe");
   }
 }

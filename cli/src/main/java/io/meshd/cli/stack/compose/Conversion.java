@@ -78,13 +78,9 @@ record Conversion(PlannedService service, ExistingStack stack) {
     String nodeId = String.valueOf(task.nodeId());
     Tasks.ContainerStatus status = task.status().containerStatus();
     Optional<NodeContainer> found =
-        stack
-            .containers(nodeId)
-            .flatMap(
-                all ->
-                    all.stream()
-                        .filter(one -> status != null && one.id().equals(status.containerId()))
-                        .findFirst());
+        stack.containers(nodeId).stream()
+            .filter(one -> status != null && one.id().equals(status.containerId()))
+            .findFirst();
     if (found.isEmpty()) {
       refuse(
           "the container of its task on %s cannot be inspected: that node must be ready and run this version of meshd, and the task must have started"

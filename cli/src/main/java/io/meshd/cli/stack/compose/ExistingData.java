@@ -23,14 +23,19 @@ record ExistingData(
   /** Refuses even stopped containers, because a reboot can start them. */
   void refuseContainers(String nodeId) {
     Set<String> sources = sources("volume");
-    sources.addAll(sources("bind"));
+    sources("bind").forEach(source -> sources.add(BindSources.resolved(source)));
+    String directory = BindSources.resolved(project.directory().toString());
     String defaultName = stack.services().isEmpty() ? project.defaultName() : stack.name();
-    for (NodeContainer container : stack.containers(nodeId).orElse(List.of())) {
+    refuseUnseenNode(nodeId);
+    for (NodeContainer container : stack.containers(nodeId)) {
       String name = container.project();
-      boolean sameDirectory = project.directory().toString().equals(container.directory());
+      String origin = container.directory();
+      boolean sameDirectory = origin != null && directory.equals(BindSources.resolved(origin));
       boolean sharesData =
           container.mounts().stream()
-              .anyMatch(mount -> mount.writable() && sources.contains(mount.source()));
+              .anyMatch(
+                  mount ->
+                      mount.writable() && sources.contains(BindSources.resolved(mount.source())));
       if (stack.name().equals(name)
           || (sameDirectory && (sharesData || defaultName.equals(name)))) {
         report.refuse(
@@ -43,6 +48,20 @@ record ExistingData(
         nameHostname(container);
       }
     }
+  }
+
+  /** Their tasks would start when the node is back, together with any container of Compose. */
+  private void refuseUnseenNode(String nodeId) {
+    if (stack.runsContainers(nodeId)) {
+      return;
+    }
+    services.stream()
+        .filter(one -> one.hasOwnPlacement() && one.runsOnlyOn(nodeId, stack))
+        .forEach(
+            one ->
+                one.file.refuse(
+                    "its node %s cannot be checked for containers of Compose: it must be ready, and run its Docker Engine"
+                        .formatted(stack.hostname(nodeId))));
   }
 
   /** Once the container is gone, nothing says whose they were. */
@@ -219,7 +238,7 @@ record ExistingData(
 
   /** Whether {@link #nameAnonymousVolumes} has already warned of the volume at that target. */
   private boolean hasContainerWith(PlannedService service, String target) {
-    return stack.containers(stack.calledNode()).orElse(List.of()).stream()
+    return stack.containers(stack.calledNode()).stream()
         .filter(
             one -> stack.name().equals(one.project()) && service.key.equals(one.projectService()))
         .flatMap(one -> one.mounts().stream())

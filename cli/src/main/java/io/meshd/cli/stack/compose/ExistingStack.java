@@ -9,8 +9,8 @@ import io.meshd.api.Paths;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
-import io.meshd.api.settings.LabelKeys;
 import io.meshd.cli.command.TaskWaits;
+import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
@@ -18,7 +18,6 @@ import io.meshd.cli.http.VersionedChange;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -73,25 +72,36 @@ record ExistingStack(
             });
   }
 
-  /** A node's containers; empty if it cannot list them. */
-  Optional<List<NodeContainer>> containers(String nodeId) {
+  /** Whether the node had a running Engine when it last described itself. */
+  boolean hasEngine(String nodeId) {
     Nodes.Node node = nodes.get(nodeId);
+    Map<String, String> labels = node == null ? null : node.description().engine().labels();
+    return labels != null && labels.containsKey("meshd.docker-api");
+  }
+
+  /** Whether the node is ready and has an Engine, so that tasks can start there now. */
+  boolean runsContainers(String nodeId) {
+    Nodes.Node node = nodes.get(nodeId);
+    return node != null && TaskWaits.isReady(node) && hasEngine(nodeId);
+  }
+
+  /**
+   * A node's containers.
+   *
+   * @throws Failure if it cannot list them, although it {@link #runsContainers}
+   */
+  List<NodeContainer> containers(String nodeId) {
     try {
-      return node == null || !TaskWaits.isReady(node)
-          ? Optional.empty()
-          : Optional.of(
-              List.of(
-                  api.get(Paths.NODE_CONTAINERS.replace("{id}", nodeId), NodeContainer[].class)));
+      return runsContainers(nodeId)
+          ? List.of(api.get(Paths.NODE_CONTAINERS.replace("{id}", nodeId), NodeContainer[].class))
+          : List.of();
     } catch (ApiFailure e) {
-      // meshd 0.7 lacks that route.
-      return e.notFound() && nodeId.equals(calledNode())
-          ? Optional.of(
-              fromEngine(Paths.CONTAINERS + "/json?all=1")
-                  .valueStream()
-                  .map(one -> NodeContainer.of(one, one.path("Labels").has(LabelKeys.TASK)))
-                  .toList())
-          : Optional.empty();
+      throw unchecked("the containers on " + hostname(nodeId), e);
     }
+  }
+
+  private static Failure unchecked(String subject, ApiFailure cause) {
+    return new Failure("the deploy cannot check %s: %s".formatted(subject, cause.text()));
   }
 
   static Map<String, JsonNode> servicesOf(ApiClient api, String stack) {
@@ -137,10 +147,10 @@ record ExistingStack(
     try {
       return api.getTree(path);
     } catch (ApiFailure e) {
-      if (e.notFound() || e.status() == 503) {
+      if (e.notFound() || (e.status() == 503 && !hasEngine(calledNode()))) {
         return MissingNode.getInstance();
       }
-      throw e;
+      throw unchecked("the volumes and images on " + hostname(calledNode()), e);
     }
   }
 

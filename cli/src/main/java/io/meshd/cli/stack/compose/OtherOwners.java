@@ -22,7 +22,7 @@ final class OtherOwners {
 
   OtherOwners(ExistingStack stack, Path directory) {
     this.stack = stack;
-    this.directory = directory;
+    this.directory = Path.of(BindSources.resolved(directory.toString()));
     others =
         stack
             .api()
@@ -68,8 +68,9 @@ final class OtherOwners {
     neighbours.stream()
         .filter(spec -> containerName(spec).equals(name) && !service.hasOwnPlacement())
         .forEach(spec -> owners.add(spec.path("Name").asText()));
-    for (String nodeId : possibleNodes(service)) {
-      for (NodeContainer container : stack.containers(nodeId).orElse(List.of())) {
+    for (String nodeId :
+        stack.nodes().keySet().stream().filter(id -> service.mayRunOn(id, stack)).toList()) {
+      for (NodeContainer container : stack.containers(nodeId)) {
         if (!container.name().equals(name) || service.name.equals(container.serviceName())) {
           continue;
         }
@@ -89,27 +90,6 @@ final class OtherOwners {
                     .formatted(owner, name)));
   }
 
-  /** Of a placement it understands only the constraints that name a node. */
-  private List<String> possibleNodes(PlannedService service) {
-    List<String> constraints =
-        service
-            .task
-            .at("/Placement/Constraints")
-            .valueStream()
-            .map(one -> one.asText().replace(" ", ""))
-            .toList();
-    return stack.nodes().keySet().stream()
-        .filter(
-            id ->
-                constraints.stream()
-                    .filter(one -> one.matches("node\\.(id|hostname)==.*"))
-                    .allMatch(
-                        one ->
-                            one.equals("node.id==" + id)
-                                || one.equalsIgnoreCase("node.hostname==" + stack.hostname(id))))
-        .toList();
-  }
-
   private static String containerName(JsonNode spec) {
     return spec.at("/TaskTemplate/ContainerSpec/Labels")
         .path(ComposeLabels.CONTAINER_NAME)
@@ -126,12 +106,12 @@ final class OtherOwners {
     List<String> used = PlannedService.written(twin).toList();
     PlannedService.written(service.spec)
         .filter(source -> used.contains(source) && !known.contains(source) && hasData(source))
-        // 0.7 did not record the directory.
+        // 0.7 did not record the directory, and 0.8 sometimes recorded its parent.
         .filter(
             source ->
                 origin.isMissingNode()
                     ? source.startsWith(directory + "/")
-                    : origin.asText().equals(directory.toString()))
+                    : directory.startsWith(BindSources.resolved(origin.asText())))
         .forEach(
             source ->
                 service.file.refuse(

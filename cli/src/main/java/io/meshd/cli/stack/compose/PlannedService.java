@@ -97,6 +97,26 @@ final class PlannedService {
             .noneMatch(one -> one.matches("\\s*node\\.(hostname|id|labels\\.[^=!]+)\\s*==.*"));
   }
 
+  /** Whether each constraint that names a node names this one. It understands no others. */
+  boolean mayRunOn(String nodeId, ExistingStack stack) {
+    return nodeConstraints()
+        .allMatch(
+            one ->
+                one.equals("node.id==" + nodeId)
+                    || one.equalsIgnoreCase("node.hostname==" + stack.hostname(nodeId)));
+  }
+
+  boolean runsOnlyOn(String nodeId, ExistingStack stack) {
+    return nodeConstraints().findAny().isPresent() && mayRunOn(nodeId, stack);
+  }
+
+  private Stream<String> nodeConstraints() {
+    return task.at("/Placement/Constraints")
+        .valueStream()
+        .map(one -> one.asText().replace(" ", ""))
+        .filter(one -> one.matches("node\\.(id|hostname)==.*"));
+  }
+
   /** Whether this deploy gives Compose's life cycle to a service that had Swarm's. */
   boolean isConverted() {
     return likeCompose
@@ -124,7 +144,7 @@ final class PlannedService {
     return spec.path("Mode").findPath(isJob() ? "TotalCompletions" : "Replicas").asLong(1);
   }
 
-  private boolean startsFirst() {
+  boolean startsFirst() {
     return Stream.of("/UpdateConfig/Order", "/RollbackConfig/Order")
         .anyMatch(field -> spec.at(field).asText().equals("start-first"));
   }
@@ -163,7 +183,10 @@ final class PlannedService {
     return SourceKind.of(ApiClient.convert(mount, Containers.Mount.class));
   }
 
-  /** The volumes and bind sources, local or shared, to which a spec can write data. */
+  /**
+   * The volumes and bind sources, local or shared, to which a spec can write data, without symbolic
+   * links.
+   */
   static Stream<String> written(JsonNode spec) {
     return Stream.of("volume", "bind").flatMap(type -> written(spec, type));
   }
@@ -171,6 +194,6 @@ final class PlannedService {
   static Stream<String> written(JsonNode spec, String type) {
     return mounts(spec, type)
         .filter(mount -> !mount.path("ReadOnly").asBoolean() && kind(mount) != SourceKind.NO_DATA)
-        .map(mount -> mount.path("Source").asText());
+        .map(mount -> BindSources.resolved(mount.path("Source").asText()));
   }
 }

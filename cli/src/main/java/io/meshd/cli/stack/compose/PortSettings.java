@@ -15,7 +15,7 @@ final class PortSettings {
   private PortSettings() {}
 
   /** {@code internal}: whether all of the service's networks are. */
-  static void translate(PlannedService service, boolean internal) {
+  static void translate(PlannedService service, boolean internal, DefaultAddress usual) {
     Setting entries = service.file.get("ports");
     if (entries.isSet() && (internal || service.file.get("network_mode").text().equals("host"))) {
       entries.warn(
@@ -26,9 +26,9 @@ final class PortSettings {
     }
     Map<ObjectNode, Set<String>> addresses = new LinkedHashMap<>();
     for (Setting entry : entries.items()) {
-      addresses
-          .computeIfAbsent(port(service, entry), _ -> new HashSet<>())
-          .add(entry.get("host_ip").text());
+      Setting named = entry.get("host_ip");
+      String address = named.isSet() ? named.text() : usual.of(service, entry);
+      addresses.computeIfAbsent(port(service, entry, address), _ -> new HashSet<>()).add(address);
     }
     addresses.forEach(
         (port, listed) -> {
@@ -40,7 +40,7 @@ final class PortSettings {
         });
   }
 
-  private static ObjectNode port(PlannedService service, Setting entry) {
+  private static ObjectNode port(PlannedService service, Setting entry, String address) {
     ObjectNode port =
         Json.MAPPER.createObjectNode().put("Protocol", "tcp").put("PublishMode", "ingress");
     entry.get("name").copyTo(port, "Name");
@@ -55,13 +55,12 @@ final class PortSettings {
     } else if (published.isSet()) {
       published.refuse("must be a port or a range of ports");
     }
-    Setting address = entry.get("host_ip");
-    if (address.isSet() && !FAMILIES.containsKey(address.text())) {
-      if (address.text().contains(":")) {
-        address.refuse("a port's own address must be an IPv4 address");
+    if (!address.isEmpty() && !FAMILIES.containsKey(address)) {
+      if (address.contains(":")) {
+        entry.get("host_ip").refuse("a port's own address must be an IPv4 address");
       }
-      port.put("PublishMode", "host").put("HostIP", address.text());
-      service.localNeeds.add("a port on " + address.text());
+      port.put("PublishMode", "host").put("HostIP", address);
+      service.localNeeds.add("a port on " + address);
     }
     return port.path("PublishMode").asText().equals("host")
         ? port

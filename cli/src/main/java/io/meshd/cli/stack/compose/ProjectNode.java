@@ -11,7 +11,6 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.TaskWaits;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -180,7 +179,7 @@ final class ProjectNode {
 
   /** All tasks of a tied service share the node's ports and files. */
   private static void checkOverlap(PlannedService service) {
-    boolean startsFirst = service.spec.at("/UpdateConfig/Order").asText().equals("start-first");
+    boolean startsFirst = service.startsFirst();
     boolean holdsPort =
         service
             .spec
@@ -195,25 +194,22 @@ final class ProjectNode {
           .file
           .get("ports")
           .refuse(
-              "only one task at a time can have a port of its node: use one replica, and the order stop-first");
+              "only one task at a time can have a port of its node: use one replica, and the order stop-first for updates and rollbacks");
     } else if (startsFirst && PlannedService.written(service.spec).findAny().isPresent()) {
       service.file.warn(
-          "with start-first, its old and new tasks write to the same files during an update");
+          "with start-first, its old and new tasks write to the same files during an update or a rollback");
     }
   }
 
   /** Why the node can start no task, or null. An update would stop those that it has. */
-  private static @Nullable String obstacle(Nodes.Node node) {
-    Map<String, String> engine = node.description().engine().labels();
+  private @Nullable String obstacle(Nodes.Node node) {
     if (!TaskWaits.isReady(node)) {
       return "is " + node.status().state();
     }
     if (!node.spec().is(Availability.ACTIVE)) {
       return "has the availability " + node.spec().availability();
     }
-    return engine == null || !engine.containsKey("meshd.docker-api")
-        ? "has no running Docker Engine"
-        : null;
+    return stack.hasEngine(node.id()) ? null : "has no running Docker Engine";
   }
 
   /** After {@code stack rm}, Compose may run the project there again. */
