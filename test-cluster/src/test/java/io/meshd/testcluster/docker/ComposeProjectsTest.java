@@ -80,6 +80,7 @@ class ComposeProjectsTest {
           image: stored
           container_name: the-store
           stop_signal: SIGKILL
+          stop_grace_period: 45s
           command: httpd -f -vv -h /etc
           healthcheck: {test: "wget -qO /dev/null http://store/passwd", interval: 1s, timeout: 20s, retries: 30}
           networks: {default: {aliases: [depot]}}
@@ -99,7 +100,7 @@ class ComposeProjectsTest {
 
   private static final String SEEN_BY_ENGINE =
       """
-      .[0] | [.Image, .Path, .Args, (.Config | .User, .Healthcheck, .Tty, .StopSignal, .Labels.team),
+      .[0] | [.Image, .Path, .Args, (.Config | .User, .Healthcheck, .Tty, .StopSignal, .StopTimeout // 10, .Labels.team),
         (.HostConfig | .ReadonlyRootfs, .Init, .LogConfig),
         ([.Mounts[] | select(.Destination | test("files|bind")) | [.Source, .Destination, .RW]] | sort)]
       """;

@@ -58,6 +58,8 @@ final class CreateRequest {
     put(body, "Tty", spec.tty());
     put(body, "OpenStdin", spec.openStdin());
     put(body, "StopSignal", spec.stopSignal());
+    // For docker stop and the Engine's shutdown. The Engine counts in seconds.
+    body.put("StopTimeout", Math.ceilDiv(task.stopGraceNanos(), 1_000_000_000L));
     put(body, "Healthcheck", spec.healthcheck());
     Map<String, Object> exposed = new LinkedHashMap<>();
     task.hostPorts().forEach(port -> exposed.put(PortBindings.key(port), Map.of()));
