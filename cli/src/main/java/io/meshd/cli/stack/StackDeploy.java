@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     })
 public final class StackDeploy extends CliCommand {
   private static final String HEALTH_HINT =
-      "\nUnlike Compose, meshd replaces the unhealthy tasks of a service that is not plain, or not converted. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
+      "\nUnlike Compose, meshd replaces the unhealthy tasks of a service that is not plain. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
 
   @Option(
       names = {"-c", "--compose-file"},

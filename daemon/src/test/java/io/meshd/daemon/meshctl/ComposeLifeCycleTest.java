@@ -1,11 +1,14 @@
 package io.meshd.daemon.meshctl;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.NodeContainer;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
@@ -46,16 +49,23 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
     return spec(service).at("/TaskTemplate/ContainerSpec/Mounts/0/Source").asText();
   }
 
-  /** Deploys while the project's node host3 runs 0.7, with the first task on host2. */
+  /** Creates the services as 0.7 did. The project's node is host3, and the first task on host2. */
   private void givenOldProject(String services) {
+    compose(services).orFail();
+    List<JsonNode> specs = Stream.of(services().split(" ", -1)).map(this::spec).toList();
+    meshctl("service rm " + services());
+    pass(60);
     meshctl("node update --availability pause host1");
-    describeNode(3, "meshd.log-format", "15");
-    meshctl("node update --label-add meshd.compose.project.s=data host3");
-    MeshctlResult result = compose(services);
-    result.orFail();
-    assertTrue(result.err().contains("upgrade meshd on host3"), result::toString);
-    meshctl("node update --label-rm meshd.compose.project.s host3");
-    describeNode(3, "meshd.log-format", "" + CommandFormat.CURRENT);
+    for (JsonNode spec : specs) {
+      spec.withObject("/Labels").put(ComposeLabels.NODE, "n3").remove(ComposeLabels.LIFE_CYCLE);
+      spec.withObject("/TaskTemplate").remove("Placement");
+      ObjectNode container = spec.withObject("/TaskTemplate/ContainerSpec");
+      container.remove("Hostname");
+      container.withObject("/Labels").retain(SpecOutline.STACK_LABEL);
+      assertEquals(
+          201, assertDoesNotThrow(() -> call("POST", "/services/create", "" + spec)).status());
+    }
+    pass(120);
     meshctl("node update --availability active host1");
   }
 
@@ -237,15 +247,20 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
-  void oldProjectKeepsItsLifeCycleEvenWhenEdited() {
+  void projectNeedsThisVersionOnTheManagersAndItsNode() {
+    describeNode(2, "meshd.log-format", "16");
+    compose("web: {}").orFail();
+    meshctl("node update --label-add meshd.compose.project.s=data host2");
+    assertUnchangedAfter(() -> compose("web: {}").assertFails("upgrade meshd on host2"));
+  }
+
+  @Test
+  void oldProjectRunsOnButNeedsItsConversionForADeploy() {
     givenOldProject("{db: {container_name: base}, web: {command: [v1]}}");
-    List<String> task = running("s_db");
-    MeshctlResult edited = compose("{db: {container_name: base}, web: {command: [v2]}}");
-    edited.orFail();
-    assertTrue(
-        edited.err().contains("Swarm's life cycle, not Compose's: s_db, s_web"), edited::toString);
-    assertEquals(task, running("s_db"));
-    assertEquals("", hostname("s_web"));
+    assertUnchangedAfter(
+        () ->
+            compose("{db: {container_name: base}, web: {command: [v2]}}")
+                .assertFails("Swarm's life cycle, not Compose's: s_db, s_web", "--convert"));
     assertTrue(ComposeFindings.of("host1", machine.state()).toString().contains("--convert s"));
   }
 

@@ -3,7 +3,6 @@ package io.meshd.testcluster.docker;
 import static io.meshd.testcluster.docker.ProjectDirectory.assertSays;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.meshd.testcluster.harness.Cluster;
@@ -24,7 +23,7 @@ class ComposeConversionTest {
       """
       services:
         db: {image: store, container_name: base, init: true, restart: always, command: [sh, -c, 'echo $$$$ >/pid; exec sleep 100000']}
-        web: {image: busybox, init: true, command: sleep 100000, environment: {EDIT: "${EDIT}"}}
+        web: {image: busybox, init: true, command: sleep 100000}
       """;
 
   private static final String DATABASE =
@@ -82,24 +81,19 @@ class ComposeConversionTest {
             "2"::equals);
   }
 
-  /** A hostname in the spec would show Compose's life cycle. */
-  private void assertNewProjectDeploysAsBefore(String stack, String oldNode) {
+  private void assertNewProjectIsRefused(String stack, String oldNode) {
     project.write(
         "new.yaml", "services: {web: {image: busybox, init: true, command: sleep 100000}}");
     assertSays(
         project.run("n1", "meshctl stack deploy --compose -c new.yaml " + stack),
-        0,
-        "WARNING",
+        1,
         "upgrade meshd on " + oldNode);
-    assertFalse(project.sh("meshctl service inspect " + stack + "_web").contains("Hostname"));
-    project.sh("meshctl stack rm " + stack);
   }
 
   @Test
   @Order(1)
   void releaseDeploysTheDatabaseOnTheWorker() {
     project.write("compose.yaml", PROJECT);
-    project.write(".env", "EDIT=1");
     project.sh(
         "docker create --name seed busybox; docker commit -c 'VOLUME /data' -c 'ENV VERSION=1' seed store; docker save -o store.tar store");
     onWorker("docker load -i store.tar");
@@ -115,8 +109,8 @@ class ComposeConversionTest {
 
   @Test
   @Order(2)
-  void newProjectDeploysAsBeforeUntilTheManagerAndItsNodeAreUpgraded() {
-    assertNewProjectDeploysAsBefore("early", "n1");
+  void newProjectIsRefusedUntilTheManagerAndItsNodeAreUpgraded() {
+    assertNewProjectIsRefused("early", "n1");
     nodes.upgrade("n1");
     project.sh("meshctl node update --label-add meshd.compose.project.late=data n2");
     await()
@@ -126,19 +120,16 @@ class ComposeConversionTest {
                     "true",
                     project.sh(
                         "meshctl node inspect -f '{{ne (index .Description.Engine.Labels \"meshd.log-format\") \"15\"}}' n1")));
-    assertSays(project.deploy("n1", "--convert"), 1, "its task on n2 cannot be inspected");
-    assertNewProjectDeploysAsBefore("late", "n2");
+    assertSays(project.deploy("n1", "--convert"), 1, "cannot check the containers on n2");
+    assertNewProjectIsRefused("late", "n2");
   }
 
   @Test
   @Order(3)
-  void editOfAnotherServiceLeavesTheDatabaseAloneAndAdvisesTheConversion() {
+  void upgradeRestartsNothingAndADeployNeedsTheConversion() {
     nodes.upgrade("n2");
     await().untilAsserted(() -> project.deploy("n1", "--convert --dry-run").orFail());
-    project.write(".env", "EDIT=2");
-    assertSays(project.deploy("n1", ""), 0, "WARNING", "--convert");
-    assertEquals("2", project.sh("meshctl exec shop_web sh -c 'echo $EDIT'"));
-    assertFalse(project.sh("meshctl service inspect shop_db shop_web").contains("Hostname"));
+    assertSays(project.deploy("n1", ""), 1, "Swarm's life cycle", "--convert");
     assertEquals(container, runningContainer());
     assertEquals(seen, see(container));
     await().until(() -> cluster.meshctl("n1", "doctor").out(), out -> out.contains("--convert"));

@@ -8,7 +8,6 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
-import io.meshd.cli.http.ApiFailure;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +72,8 @@ public final class ComposePlan {
         .entries()
         .forEach((key, file) -> services.put(key, new PlannedService(key, file, stack)));
     node = new ProjectNode(stack, report);
-    lifeCycle = new LifeCycle(stack, node, report, options.convert());
+    lifeCycle = new LifeCycle(stack);
+    lifeCycle.requireVersions(node, report);
     binds = new BindSources(stack, node, project.directory());
     images =
         earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);
@@ -142,9 +142,10 @@ public final class ComposePlan {
       report.refuse("the project has no services, or they need --profile");
     }
     services.values().forEach(this::readDependencies);
-    services.values().forEach(lifeCycle::decide);
     if (options.convert()) {
       images.keepRunningVersions();
+    } else {
+      LifeCycle.refuseConversions(services.values(), report);
     }
     images.choose(services.values());
     DefaultAddress usualAddress = new DefaultAddress(stack, node.id());
@@ -162,7 +163,6 @@ public final class ComposePlan {
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
     }
-    lifeCycle.report(services.values());
     new TiedReservations(stack, report).check(node.id(), services.values());
     root.ignore("name");
     root.refuseUnread();
@@ -228,7 +228,10 @@ public final class ComposePlan {
               "services." + service.key,
               service.spec));
     }
-    DryRuns.Answer[] responses = dryRun(calls);
+    DryRuns.Answer[] responses =
+        stack
+            .api()
+            .post(Paths.DRY_RUN, new DryRuns.Request(null, null, calls), DryRuns.Answer[].class);
     for (int i = 0; i < responses.length; i++) {
       String subject = calls.get(i).id() + ": ";
       String error = responses[i].error();
@@ -239,22 +242,6 @@ public final class ComposePlan {
           .flatMap(List::stream)
           .filter(warning -> !warning.contains("CreateMountpoint")) // see BindSources
           .forEach(warning -> report.warn(subject + warning));
-    }
-  }
-
-  /** Removes the updates from {@code calls} if the leader is too old to try them. */
-  private DryRuns.Answer[] dryRun(List<DryRuns.Call> calls) {
-    try {
-      return stack
-          .api()
-          .post(Paths.DRY_RUN, new DryRuns.Request(null, null, calls), DryRuns.Answer[].class);
-    } catch (ApiFailure e) {
-      if (!e.text().contains(DryRuns.UPDATE_SERVICE)
-          || !calls.removeIf(call -> call.path().equals(DryRuns.UPDATE_SERVICE))) {
-        throw e;
-      }
-      report.warn("the leader's meshd is too old to check updates beforehand");
-      return dryRun(calls);
     }
   }
 

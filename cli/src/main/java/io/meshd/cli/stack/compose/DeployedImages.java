@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
-import io.meshd.api.settings.ComposeLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -59,17 +58,6 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
 
   Optional<ImageVersion> latest() {
     return services.stream().findFirst().map(DeployedImages::version);
-  }
-
-  /**
-   * Whether only a requested upgrade may change a service's reference. With Swarm's life cycle, a
-   * new task would lose the data in its image's volumes.
-   */
-  boolean mustNotRestart(JsonNode service) {
-    return services.stream().anyMatch(one -> one.path("ID").equals(service.path("ID")))
-        && !service.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE)
-        && choice(service) == choice(services.getFirst())
-        && stack.tasks(service).stream().anyMatch(task -> task.is(TaskState.RUNNING));
   }
 
   /** Labels a spec with the number of its version, which is higher than all before if it is new. */

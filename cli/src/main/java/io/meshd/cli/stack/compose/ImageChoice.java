@@ -48,9 +48,6 @@ final class ImageChoice {
 
   private final Optional<ImageVersion> chosen;
 
-  /** Whether a policy or a rebuild has asked for that version. */
-  private final boolean isUpgrade;
-
   /** Whether this deploy has got the version from the registry. */
   private boolean fresh;
 
@@ -67,15 +64,11 @@ final class ImageChoice {
         request.keeps && deployed.latest().isPresent()
             ? Optional.empty()
             : upgraded().or(this::rebuilt);
-    isUpgrade = upgrade.isPresent();
     chosen = upgrade.or(this::current);
   }
 
-  /** The version for one of the services. {@code old}: its deployed form, or a missing node. */
-  ImageVersion versionFor(JsonNode old) {
-    return !isUpgrade && deployed.mustNotRestart(old)
-        ? DeployedImages.version(old)
-        : chosen.orElse(new ImageVersion(name.text(), false));
+  ImageVersion versionOrTag() {
+    return chosen.orElse(new ImageVersion(name.text(), false));
   }
 
   /** Empty if neither the stack, the node nor the registry has the image. */
@@ -142,7 +135,7 @@ final class ImageChoice {
 
   /** Improves a reference that was chosen without the registry. Empty for an unused bare tag. */
   private Optional<ImageVersion> pinned(ImageVersion kept) {
-    if (kept.hasDigest() || deployed.services().stream().anyMatch(deployed::mustNotRestart)) {
+    if (kept.hasDigest()) {
       return Optional.of(kept);
     }
     if (kept.isId()) {

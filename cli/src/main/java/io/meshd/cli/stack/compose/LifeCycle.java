@@ -20,51 +20,58 @@ import java.util.stream.Collectors;
  *
  * <p>Each keeps the VOLUMEs of its image. A {@linkplain PlannedService#isPlain plain} one also
  * keeps its hostname and its {@code container_name}, and its health check only reports. A service
- * that was deployed with Swarm's life cycle stays as it is until its {@link Conversion}, because
- * any change of its spec would replace its task, with the data in its anonymous volumes.
+ * with Swarm's life cycle needs a {@link Conversion}, because any other change of its spec would
+ * replace its task, with the data in its anonymous volumes.
  */
 final class LifeCycle {
-  /** The log format of the first meshd whose nodes know the labels. */
-  private static final int FORMAT = 16;
+  /** The log format of the meshd that the managers and the project's node need. */
+  private static final int FORMAT = 17;
+
+  /** The log format of the first meshd that knows {@link ComposeLabels#KEEP_VOLUMES}. */
+  private static final int KEEPS_VOLUMES = 16;
 
   private final ExistingStack stack;
-  private final PlanReport report;
-  private final boolean convert;
 
-  /** Hostnames of the managers, and of the project's node, if they are older. */
-  private final List<String> tooOld;
-
-  LifeCycle(ExistingStack stack, ProjectNode node, PlanReport report, boolean convert) {
+  LifeCycle(ExistingStack stack) {
     this.stack = stack;
-    this.report = report;
-    this.convert = convert;
-    tooOld =
+  }
+
+  /** Call it first: older nodes cannot respond to the other checks. */
+  void requireVersions(ProjectNode node, PlanReport report) {
+    List<String> tooOld =
         stack.nodes().values().stream()
             .filter(
                 one ->
-                    isTooOld(one)
+                    !knows(one, FORMAT)
                         && (one.spec().is(NodeRole.MANAGER)
                             || one.managerStatus() != null
                             || one.id().equals(node.id())))
             .map(one -> one.description().hostname())
             .sorted()
             .toList();
+    if (!tooOld.isEmpty()) {
+      report.refuse(
+          "the managers and the project's node need this version: upgrade meshd on %s, or deploy with the older meshctl"
+              .formatted(String.join(", ", tooOld)));
+      report.throwErrors();
+    }
   }
 
-  private static boolean isTooOld(Nodes.Node node) {
+  private static boolean knows(Nodes.Node node, int wanted) {
     Map<String, String> labels = node.description().engine().labels();
     String format = labels == null ? "" : labels.getOrDefault("meshd.log-format", "");
-    return !format.matches("\\d{1,6}") || Integer.parseInt(format) < FORMAT;
+    return format.matches("\\d{1,6}") && Integer.parseInt(format) >= wanted;
   }
 
-  /** The first step for each service. */
-  void decide(PlannedService service) {
-    service.likeCompose =
-        hasLabel(service) || (tooOld.isEmpty() && (convert || service.deployed.isMissingNode()));
-  }
-
-  private static boolean hasLabel(PlannedService service) {
-    return service.deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
+  /** For a deploy without {@code --convert}. */
+  static void refuseConversions(Collection<PlannedService> services, PlanReport report) {
+    List<String> old =
+        services.stream().filter(PlannedService::isConverted).map(one -> one.name).toList();
+    if (!old.isEmpty()) {
+      report.refuse(
+          ComposeLabels.risks(old) + ". First deploy the unchanged files once with --convert");
+      report.throwErrors();
+    }
   }
 
   /**
@@ -74,13 +81,6 @@ final class LifeCycle {
    */
   void apply(PlannedService service, Optional<Set<String>> volumes) {
     service.kept = KeptTask.find(service, stack);
-    if (!service.likeCompose) {
-      volumes.ifPresent(all -> warnOfEmptyVolumes(service, all));
-      if (service.kept != null) {
-        requireNewNodes("services." + service.key + ", which was converted,");
-      }
-      return;
-    }
     if (service.isConverted()) {
       new Conversion(service, stack).inspect();
     }
@@ -143,7 +143,8 @@ final class LifeCycle {
     }
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));
-    service.mayKeepVolumes = stack.nodes().values().stream().noneMatch(LifeCycle::isTooOld);
+    service.mayKeepVolumes =
+        stack.nodes().values().stream().allMatch(one -> knows(one, KEEPS_VOLUMES));
     if (service.isPlain()
         || old.path("Labels").has(ComposeLabels.KEEP_VOLUMES)
         || (service.mayKeepVolumes && (unknown || service.deployed.isMissingNode()))) {
@@ -174,39 +175,5 @@ final class LifeCycle {
         .valueStream()
         .map(mount -> ComposeLabels.target(mount.path("Target").asText()))
         .collect(Collectors.toSet());
-  }
-
-  private static void warnOfEmptyVolumes(PlannedService service, Set<String> volumes) {
-    for (String volume : volumes) {
-      if (!mounted(service).contains(volume) && !service.isJob()) {
-        service.file.warn(
-            "each new task starts with an empty %s, a VOLUME of its image, until the project is converted"
-                .formatted(volume));
-      }
-    }
-  }
-
-  private void requireNewNodes(String subject) {
-    if (!tooOld.isEmpty()) {
-      report.refuse(
-          "%s needs this version of meshd on %s".formatted(subject, String.join(", ", tooOld)));
-    }
-  }
-
-  /** Says what is at risk in the services that still have Swarm's life cycle. */
-  void report(Collection<PlannedService> services) {
-    List<String> rest =
-        services.stream().filter(one -> !one.likeCompose).map(one -> one.name).toList();
-    if (convert) {
-      requireNewNodes("--convert");
-    } else if (!rest.isEmpty()) {
-      report.warn(
-          "%s. To change that, %sdeploy once with --convert"
-              .formatted(
-                  ComposeLabels.risks(rest),
-                  tooOld.isEmpty()
-                      ? ""
-                      : "upgrade meshd on " + String.join(", ", tooOld) + ", and then "));
-    }
   }
 }

@@ -43,10 +43,7 @@ final class PlannedService {
    */
   final Set<String> imageVolumes = new TreeSet<>();
 
-  /** Whether it has Compose's life cycle; {@link LifeCycle} decides that. */
-  boolean likeCompose;
-
-  /** Whether it has that life cycle, and all nodes know {@link ComposeLabels#KEEP_VOLUMES}. */
+  /** Whether all nodes know {@link ComposeLabels#KEEP_VOLUMES}. */
   boolean mayKeepVolumes;
 
   /** What it keeps of the task that ran when it was converted; null if there was none. */
@@ -119,9 +116,7 @@ final class PlannedService {
 
   /** Whether this deploy gives Compose's life cycle to a service that had Swarm's. */
   boolean isConverted() {
-    return likeCompose
-        && !deployed.isMissingNode()
-        && !deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
+    return !deployed.isMissingNode() && !deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
   }
 
   boolean hasDisposableData() {
@@ -135,9 +130,9 @@ final class PlannedService {
     return mode(spec).startsWith("Global");
   }
 
-  /** Whether it has Compose's life cycle, and never more than one task at a time. */
+  /** Whether it never has more than one task at a time. */
   boolean isPlain() {
-    return likeCompose && !isGlobal() && replicas() <= 1 && !startsFirst();
+    return !isGlobal() && replicas() <= 1 && !startsFirst();
   }
 
   long replicas() {

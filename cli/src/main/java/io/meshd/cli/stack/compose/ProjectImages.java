@@ -169,7 +169,7 @@ final class ProjectImages {
     ImageVersion version =
         keepsVersions && !service.deployed.isMissingNode()
             ? runningVersion(service)
-            : choice.versionFor(service.deployed);
+            : choice.versionOrTag();
     version.writeTo(service.spec);
     service
         .labels()
