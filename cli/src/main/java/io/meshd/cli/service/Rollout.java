@@ -9,6 +9,7 @@ import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.cli.command.TaskWaits;
@@ -122,6 +123,11 @@ public record Rollout(
 
   /** Why the leader holds the service's tasks back, or null. */
   @Nullable String reason() {
+    String job = ComposeLabels.stoppedFor(service.spec());
+    if (job != null) {
+      return "a deploy has stopped it for the job %s: deploy again, or remove its label %s"
+          .formatted(job, ComposeLabels.STOPPED_FOR);
+    }
     Services.UpdateStatus update = service.updateStatus();
     return service.schedulingError() != null || update == null
         ? service.schedulingError()
@@ -306,17 +312,20 @@ public record Rollout(
   }
 
   /**
-   * The tasks that have taken over, and run whatever their health; none while an old one serves.
+   * Whether a plain service of a Compose project has started its present spec, whatever has
+   * happened to the task since.
    */
-  public List<String> started() {
+  public boolean hasStarted() {
     Services.UpdateStatus update = service.updateStatus();
-    if (isJob() || hasOldTasks() || (update != null && update.rollback())) {
-      return List.of();
-    }
-    return current.stream()
-        .filter(task -> isWanted(task) && task.status().health() != null)
-        .map(Tasks.Task::id)
-        .toList();
+    return ComposeLabels.isPlain(service.spec().taskTemplate())
+        && !hasOldTasks()
+        && (update == null || !update.rollback())
+        && current.stream()
+            .anyMatch(
+                task ->
+                    (task.is(TaskState.RUNNING) && isWanted(task))
+                        || task.is(TaskState.COMPLETE)
+                        || task.is(TaskState.FAILED));
   }
 
   private static boolean isWanted(Tasks.Task task) {

@@ -1,12 +1,22 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.TaskStops;
+import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.grammar.UsageFailure;
 import io.meshd.cli.grammar.ValueParser;
+import io.meshd.cli.http.ApiClient;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,12 +45,13 @@ public final class ServiceScale extends CliCommand {
       }
     }
     List<String> scaled = new ArrayList<>();
+    Map<String, TaskStops> shrunk = new HashMap<>();
     List<String> errors = new ArrayList<>();
     for (String argument : arguments) {
       int equals = argument.indexOf('=');
       String name = argument.substring(0, equals);
       try {
-        scale(name, argument.substring(equals + 1));
+        scale(name, argument.substring(equals + 1), shrunk);
         scaled.add(name);
       } catch (Failure e) {
         errors.add(name + ": " + e.text());
@@ -50,6 +61,10 @@ public final class ServiceScale extends CliCommand {
     for (String name : detach ? List.<String>of() : scaled) {
       try {
         Convergence.await(session(), name, false);
+        TaskStops stops = shrunk.get(name);
+        if (stops != null) {
+          stops.await(() -> surplus(name));
+        }
       } catch (Failure e) {
         errors.add(name + ": " + e.text());
       }
@@ -58,7 +73,34 @@ public final class ServiceScale extends CliCommand {
     return errors.isEmpty() ? 0 : 1;
   }
 
-  private void scale(String name, String count) {
+  /** All tasks count until the leader has chosen those that it stops. */
+  private TaskStops.Reading surplus(String name) {
+    Services.Service service =
+        api().get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class);
+    List<Tasks.Task> tasks = tasks(service.id());
+    long slots =
+        tasks.stream()
+            .filter(task -> !task.status().hasEnded() && !TaskWaits.isStopping(task))
+            .map(Tasks.Task::slot)
+            .distinct()
+            .count();
+    boolean unchosen =
+        Optional.ofNullable(service.spec().mode())
+            .map(Services.ServiceMode::replicated)
+            .map(Services.Replicated::replicas)
+            .filter(replicas -> replicas < slots)
+            .isPresent();
+    return new TaskStops.Reading(
+        tasks.stream().filter(task -> unchosen || TaskWaits.isStopping(task)).toList(),
+        Map.of(service.id(), service.spec()));
+  }
+
+  private List<Tasks.Task> tasks(String service) {
+    return api().list(Paths.TASKS, List.of(new FilterSpec("service", service)), Tasks.Task[].class);
+  }
+
+  /** {@code shrunk}: gets a wait for the service, unless it grows and so stops nothing. */
+  private void scale(String name, String count, Map<String, TaskStops> shrunk) {
     long replicas;
     try {
       replicas = ValueParser.parseUint(count);
@@ -69,6 +111,10 @@ public final class ServiceScale extends CliCommand {
         .change(
             name,
             spec -> {
+              if (!detach
+                  && replicas <= spec.root().at("/Mode/Replicated/Replicas").asLong(replicas)) {
+                shrunk.computeIfAbsent(name, _ -> new TaskStops(session())).note(tasks(name));
+              }
               if (!spec.scale(replicas)) {
                 throw new Failure("scale can only be used with replicated or replicated-job mode");
               }

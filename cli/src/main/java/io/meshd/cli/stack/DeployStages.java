@@ -3,12 +3,15 @@ package io.meshd.cli.stack;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.service.Progress;
 import io.meshd.cli.stack.compose.StartCondition;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The services that a deploy holds back until their dependencies are ready. */
 final class DeployStages {
@@ -16,17 +19,26 @@ final class DeployStages {
   private final Map<String, Map<String, StartCondition>> held = new LinkedHashMap<>();
 
   private final Set<String> optional = new HashSet<>();
+
+  /** The services that were stopped for others. */
+  private final Set<String> stopped = new HashSet<>();
+
+  private final Function<String, List<String>> stopper;
   private final Consumer<String> sender;
+  private List<String> stopping = List.of();
   private final boolean detach;
 
   /**
    * @param dependencies of each service, in an order in which the services can start
+   * @param stopper stops what must not run beside a service, and returns those that still do
    * @param detach whether the deploy ends when it has sent the last service
    */
   DeployStages(
       Map<String, Map<String, StartCondition>> dependencies,
+      Function<String, List<String>> stopper,
       Consumer<String> sender,
       boolean detach) {
+    this.stopper = stopper;
     this.sender = sender;
     this.detach = detach;
     dependencies.forEach(
@@ -42,18 +54,24 @@ final class DeployStages {
 
   /** For a stack file, whose services the docker client has sent. */
   static DeployStages none() {
-    return new DeployStages(Map.of(), _ -> {}, false);
+    return new DeployStages(Map.of(), _ -> List.of(), _ -> {}, false);
   }
 
   /** Sends the services that wait for nothing. One that fails stays due. */
   void sendDue() {
+    stopping = new ArrayList<>();
     for (String name :
         held.entrySet().stream()
             .filter(one -> one.getValue().isEmpty())
             .map(Map.Entry::getKey)
             .toList()) {
-      sender.accept(name);
-      held.remove(name);
+      List<String> running = stopper.apply(name);
+      stopping.addAll(running);
+      stopped.addAll(running);
+      if (running.isEmpty()) {
+        sender.accept(name);
+        held.remove(name);
+      }
     }
   }
 
@@ -81,21 +99,29 @@ final class DeployStages {
 
   /**
    * Whether there are services to send in spite of the failed ones. Those that are merely {@code
-   * unhealthy} hold back only the services that need them, as under Compose.
+   * unhealthy} hold back only the services that need them, as under Compose. Nor does a failure
+   * leave a service stopped that does not need the failed one.
    */
   boolean continuesWithout(Set<String> failed, Set<String> unhealthy) {
-    Set<String> blocked = new HashSet<>();
+    return (!unblocked(unhealthy).isEmpty()
+            && failed.stream()
+                .allMatch(name -> optional.contains(name) || unhealthy.contains(name)))
+        || unblocked(failed).stream().anyMatch(stopped::contains);
+  }
+
+  /** The held services that can be sent although these will not be ready. */
+  private Set<String> unblocked(Set<String> unready) {
+    Set<String> free = new HashSet<>(held.keySet());
     held.forEach(
         (name, targets) ->
             targets.forEach(
                 (target, condition) -> {
-                  if (blocked.contains(target)
-                      || (unhealthy.contains(target) && condition.needsReadiness())) {
-                    blocked.add(name);
+                  if ((held.containsKey(target) && !free.contains(target))
+                      || (unready.contains(target) && condition.needsReadiness())) {
+                    free.remove(name);
                   }
                 }));
-    return blocked.size() < held.size()
-        && failed.stream().allMatch(name -> optional.contains(name) || unhealthy.contains(name));
+    return free;
   }
 
   boolean allSent() {
@@ -112,7 +138,9 @@ final class DeployStages {
             progress.show(
                 name,
                 HumanText.ellipsis(
-                    "waiting for " + String.join(", ", targets.keySet()),
+                    targets.isEmpty() && !stopping.isEmpty()
+                        ? "waiting for the stop of " + String.join(", ", stopping)
+                        : "waiting for " + String.join(", ", targets.keySet()),
                     Math.max(12, 76 - name.length()))));
   }
 

@@ -6,6 +6,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
@@ -125,7 +126,7 @@ final class DeployedSpecs {
   }
 
   private static JsonNode essence(Services.ServiceSpec spec) {
-    ObjectNode tree = Json.MAPPER.valueToTree(spec);
+    ObjectNode tree = Json.MAPPER.valueToTree(ComposeLabels.withoutStop(spec));
     tree.withObject("/TaskTemplate").remove("ForceUpdate");
     return tree.remove(List.of("Mode", "UpdateConfig", "RollbackConfig"));
   }

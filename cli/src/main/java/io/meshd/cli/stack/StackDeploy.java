@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     description = {
       "Deploy a new stack or update an existing stack, and wait for the result",
       "",
-      "The installed docker client reads the files, or with --compose the installed Docker Compose. The exit code is 0 only if the deployed services run and the jobs have completed."
+      "The installed docker client reads the files, or with --compose the installed Docker Compose. The exit code is 0 only if the deployed services run and the jobs have completed. With --compose, SERVICE limits the deploy to these services and those that they depend on."
     })
 public final class StackDeploy extends CliCommand {
   private static final String HEALTH_HINT =
@@ -90,7 +90,7 @@ public final class StackDeploy extends CliCommand {
 
   @Override
   public Arguments rule() {
-    return Arguments.exactly(1, "[OPTIONS] STACK");
+    return Arguments.atLeast(1, "[OPTIONS] STACK [SERVICE...]");
   }
 
   @Override
@@ -101,6 +101,9 @@ public final class StackDeploy extends CliCommand {
     if (compose) {
       deployProject();
       return 0;
+    }
+    if (arguments.size() > 1) {
+      throw new Failure("only a deploy with --compose takes services after the stack's name");
     }
     if (convert) {
       throw new Failure("--convert needs --compose");
@@ -119,7 +122,14 @@ public final class StackDeploy extends CliCommand {
         ComposePlan.of(
             session(),
             new ComposeOptions(
-                argument(0), paths(), envFiles, profiles, resolveImage, withRegistryAuth, convert));
+                argument(0),
+                List.copyOf(arguments.subList(1, arguments.size())),
+                paths(),
+                envFiles,
+                profiles,
+                resolveImage,
+                withRegistryAuth,
+                convert));
     if (dryRun) {
       checked.printDryRun(prune);
       return;
@@ -130,13 +140,16 @@ public final class StackDeploy extends CliCommand {
     deployed.readStack(argument(0));
     plan.prepare();
     DeployStages stages =
-        new DeployStages(plan.dependencies(), name -> send(plan, name, deployed), detach);
+        new DeployStages(
+            plan.dependencies(), plan::stopFor, name -> send(plan, name, deployed), detach);
+    StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, quiet);
     try {
-      new StackWatch(session(), argument(0), deployed, stages, quiet).await(timeout, begun);
+      watch.await(timeout, begun);
     } catch (Failure e) {
       throw new Failure(
           e.text()
               + stages.describeHeld()
+              + plan.recover(watch.failed())
               + (e.text().contains("unhealthy container") ? HEALTH_HINT : ""));
     }
     plan.finish(prune);

@@ -49,12 +49,13 @@ final class StackWatch {
   /** The names of those that the deploy has sent. */
   private final Set<String> own = new TreeSet<>();
 
+  private Set<String> failed = Set.of();
+
   private final class Watched {
     final Prospects prospects = new Prospects(clock);
     Rollout rollout;
     Rollout.Verdict verdict;
     long sinceNanos = clock.nanoTime();
-    long startedNanos = sinceNanos;
 
     Watched(Rollout first) {
       rollout = first;
@@ -63,7 +64,6 @@ final class StackWatch {
 
     void update(Rollout next) {
       Rollout.Verdict before = verdict;
-      startedNanos = rollout.started().equals(next.started()) ? startedNanos : clock.nanoTime();
       rollout = next;
       verdict = next.judge(clock.now());
       sinceNanos = before.equals(verdict) ? sinceNanos : clock.nanoTime();
@@ -75,12 +75,6 @@ final class StackWatch {
 
     boolean is(Rollout.State state) {
       return verdict.state() == state && clock.nanoTime() - sinceNanos >= verdict.proof().toNanos();
-    }
-
-    /** Whether a task has run for a while, whatever its health. */
-    boolean hasStarted() {
-      return !rollout.started().isEmpty()
-          && clock.nanoTime() - startedNanos >= Rollout.STABLE.toNanos();
     }
 
     /** Why a service that has converged is not done yet; empty for any other. */
@@ -162,6 +156,11 @@ final class StackWatch {
     }
   }
 
+  /** The services whose failure has ended the wait; none after a timeout or another error. */
+  Set<String> failed() {
+    return failed;
+  }
+
   private Stream<Watched> own() {
     return own.stream().flatMap(name -> Stream.ofNullable(all.get(name)));
   }
@@ -175,7 +174,7 @@ final class StackWatch {
         all.remove(name); // the time before it was sent proves nothing
       }
     }
-    if (own.isEmpty()) {
+    if (own.isEmpty() && stages.allSent()) {
       own.addAll(rollouts.keySet());
     }
     all.keySet().retainAll(rollouts.keySet());
@@ -192,6 +191,7 @@ final class StackWatch {
             .map(Watched::name)
             .collect(Collectors.toSet());
     if (!failures.isEmpty() && !stages.continuesWithout(failures.keySet(), unhealthy)) {
+      failed = failures.keySet();
       throw new Failure(
           "the deploy of stack "
               + stack
@@ -200,7 +200,10 @@ final class StackWatch {
               + (unhealthy.isEmpty() ? "" : UNHEALTHY_HINT));
     }
     failures.keySet().forEach(stages::releaseFailed);
-    own().filter(Watched::hasStarted).map(Watched::name).forEach(stages::releaseStarted);
+    own()
+        .filter(one -> one.rollout.hasStarted())
+        .map(Watched::name)
+        .forEach(stages::releaseStarted);
     own().filter(one -> one.is(Rollout.State.DONE)).map(Watched::name).forEach(stages::release);
     return stages.allSent() && own().allMatch(one -> one.is(Rollout.State.DONE));
   }

@@ -21,6 +21,11 @@ public final class Services {
       @JsonProperty("RollbackConfig") @Nullable UpdateConfig rollbackConfig,
       @JsonProperty("Networks") @Nullable List<NetworkAttachmentConfig> networks,
       @JsonProperty("EndpointSpec") @Nullable EndpointSpec endpointSpec) {
+    public ServiceSpec withLabels(Map<String, String> other) {
+      return new ServiceSpec(
+          name, other, taskTemplate, mode, updateConfig, rollbackConfig, networks, endpointSpec);
+    }
+
     public ServiceSpec withTaskTemplate(TaskSpec other) {
       return new ServiceSpec(
           name, labels, other, mode, updateConfig, rollbackConfig, networks, endpointSpec);

@@ -167,7 +167,7 @@ public final class CommandFormat {
   /** Published ports that connect from the nodes' addresses on the ingress network. */
   public static final int INGRESS_SOURCE = 17;
 
-  /** Nodes that tell their Engine's default address for ports. */
+  /** Services that stop for a migration, and nodes that tell their default address for ports. */
   public static final int COMPOSE_ORDER = 17;
 
   /** The highest format that this meshd knows. */

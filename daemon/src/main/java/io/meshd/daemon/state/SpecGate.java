@@ -102,7 +102,11 @@ public record SpecGate<V>(
           new Label<>(
               CommandFormat.COMPOSE_LIFE_CYCLE,
               ComposeLabels.PLAIN,
-              spec -> ComposeLabels.isPlain(spec.taskTemplate())));
+              spec -> ComposeLabels.isPlain(spec.taskTemplate())),
+          new Label<>(
+              CommandFormat.COMPOSE_ORDER,
+              ComposeLabels.STOPPED_FOR,
+              spec -> ComposeLabels.stoppedFor(spec) != null));
 
   /** The label of secrets and configs. It needs its format only when the content changes. */
   public static final Label<Map<String, String>> REPLACEABLE =

@@ -24,7 +24,7 @@ class ComposeDeployTest extends ComposeOnSimulation {
   private static String shop(String migration, String web) {
     return """
         db: {command: [start=20s], %s}
-        migrate: {command: [%s], restart: always, depends_on: {db: {condition: service_healthy}}}
+        migrate: {command: [%s], depends_on: {db: {condition: service_healthy}}}
         web:
           command: [%s]
           deploy: {replicas: 3}
@@ -420,7 +420,7 @@ class ComposeDeployTest extends ComposeOnSimulation {
 
   @Test
   void laterStageMustBeStableAfterItWasSent() {
-    String project = "{db: {}, web: {depends_on: {db: {}}}}";
+    String project = "{db: {}, web: {depends_on: {db: {condition: service_healthy}}}}";
     compose(project).orFail();
     compose(project).assertTookSeconds(10, 13);
   }

@@ -340,7 +340,8 @@ class ComposeProjectsTest {
   @Test
   @Order(8)
   void refusesBesideComposeThroughALinkAndWithAFileInASubdirectory() {
-    project.sh(
+    ProjectDirectory blog = ProjectDirectory.create(cluster, "blog");
+    blog.sh(
         """
         mkdir -p disk/docker; ln -s disk linked; cd linked
         printf 'COMPOSE_FILE=docker/compose.yaml\\nWORD=hush\\n' >.env
@@ -349,13 +350,26 @@ class ComposeProjectsTest {
         docker-compose create
         """);
     String deploy = "cd disk; meshctl stack deploy --compose --dry-run other";
-    assertSays(project.run("n1", deploy), 1, "containers of the Compose project docker exist");
-    project.sh("cd linked; docker-compose down");
-    assertSays(project.run("n1", deploy), 0, "other_word");
+    assertSays(blog.run("n1", deploy), 1, "containers of the Compose project docker exist");
+    blog.sh("cd linked; docker-compose down");
+    assertSays(blog.run("n1", deploy), 0, "other_word");
   }
 
   @Test
   @Order(9)
+  void namedServiceActivatesItsProfile() {
+    project.write(
+        "part.yaml",
+        "services: {db: {image: busybox}, web: {image: busybox}, setup: {image: busybox, profiles: [once], depends_on: [db]}}");
+    String deploy = "meshctl stack deploy --compose --dry-run -c part.yaml part ";
+    assertEquals(
+        "part_db part_setup",
+        project.sh(deploy + "setup | sed -n 's/^Would create service //p' | xargs"));
+    assertSays(project.run("n1", deploy + "absent"), 1, "absent");
+  }
+
+  @Test
+  @Order(10)
   @LongTier
   void portStaysOnTheEnginesDefaultAddress() {
     cluster.script("stop", "--docker", "n1").orFail();
@@ -374,7 +388,7 @@ class ComposeProjectsTest {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   @LongTier
   void localBuildSurvivesItsRebuildInContainerdsStore() {
     project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");

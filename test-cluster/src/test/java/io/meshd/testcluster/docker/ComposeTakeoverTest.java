@@ -121,12 +121,17 @@ class ComposeTakeoverTest {
 
   @Test
   @Order(2)
-  void failedMigrationLeavesTheOldVersionServing() {
-    String tasks = project.runningTasks();
+  void failedMigrationStartsTheOldVersionAgain() {
     release(2, "alter table mistyped add shop int");
     assertSays(project.deploy("n1", ""), 1, "shop_migrate", "deploy again: shop_web, shop_worker");
-    assertEquals(tasks, project.runningTasks());
-    assertEquals("v1 3 1 1", visit("n2"));
+    await()
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    "1 1 1",
+                    project.sh(
+                        "meshctl exec shop_web sh -c 'netstat -ltn | grep -q :80 && xargs </uploads/seen'")));
+    assertEquals("v1 3 1 1 1", await().until(() -> visit("n2"), _ -> true));
   }
 
   @Test
@@ -136,7 +141,7 @@ class ComposeTakeoverTest {
     project.sh("mkdir copy; cp -r .env compose.yaml www copy");
     assertSays(project.deploy("n2", "-c copy/compose.yaml"), 1, "changed bind source");
     assertSays(project.deploy("n2", ""), 0, "shop_db is tied to n1");
-    assertEquals("v2 4|7 1 1 2", visit("n2"));
+    assertEquals("v2 4|7 1 1 1 2", visit("n2"));
     project.sh("meshctl stack rm shop");
     assertSays(project.deploy("n2", ""), 1, "puts the project's data on n1");
   }

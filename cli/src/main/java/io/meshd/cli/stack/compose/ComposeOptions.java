@@ -6,10 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The flags of a deploy.
  *
+ * @param services those to deploy, with their dependencies; empty for all
  * @param resolveImage always, changed or never; null to follow each service's {@code pull_policy}
  */
 public record ComposeOptions(
     String stack,
+    List<String> services,
     List<String> files,
     List<String> envFiles,
     List<String> profiles,

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
@@ -12,7 +13,6 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *       manager try all requests. It changes nothing.
  *   <li>{@link #withImages} pulls images, and plans again with what they declare.
  *   <li>{@link #prepare} creates what the services need.
- *   <li>The caller passes each service to {@link #send} when its {@link #dependencies} are ready.
- *   <li>{@link #finish} prunes.
+ *   <li>The caller passes each service to {@link #send} when its {@link #dependencies} are ready,
+ *       and {@link #stopFor} has finished.
+ *   <li>{@link #finish} prunes. After a failure, the caller runs {@link #recover} instead.
  * </ol>
  *
  * <p>Each step starts from what the cluster has, so a repeated deploy resumes an interrupted one.
@@ -45,9 +46,13 @@ public final class ComposePlan {
   private final Setting root;
   private final ExistingStack stack;
 
-  /** By their names in the file. */
+  /** The services of the active profiles, by their names in the file. */
+  private final Map<String, PlannedService> all = new TreeMap<>();
+
+  /** Those of them that this deploy sends. */
   private final Map<String, PlannedService> services = new TreeMap<>();
 
+  private final EarlyStops stops;
   private final ProjectNode node;
   private final LifeCycle lifeCycle;
   private final BindSources binds;
@@ -70,7 +75,10 @@ public final class ComposePlan {
     stack = ExistingStack.read(session.api(), options.stack());
     root.get("services")
         .entries()
-        .forEach((key, file) -> services.put(key, new PlannedService(key, file, stack)));
+        .forEach((key, file) -> all.put(key, new PlannedService(key, file, stack)));
+    all.values().forEach(this::readDependencies);
+    select();
+    stops = new EarlyStops(session, stack, services.values());
     node = new ProjectNode(stack, report);
     lifeCycle = new LifeCycle(stack);
     lifeCycle.requireVersions(node, report);
@@ -78,7 +86,7 @@ public final class ComposePlan {
     images =
         earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);
     networks =
-        new ProjectNetworks(stack, root.get("networks"), new ProjectNames(stack.name(), services));
+        new ProjectNetworks(stack, root.get("networks"), new ProjectNames(stack.name(), all));
     payloads =
         List.of(
             new ProjectPayloads("Secret", root, stack, project),
@@ -137,11 +145,23 @@ public final class ComposePlan {
     return pulls.isEmpty() ? this : of(session, options, report, this);
   }
 
+  private void select() {
+    for (String key : options.services().isEmpty() ? all.keySet() : options.services()) {
+      PlannedService service = all.get(key);
+      if (service == null) {
+        throw new Failure("the project has no service " + key);
+      }
+      service.withDependencies().forEach(one -> services.put(one.key, one));
+    }
+    all.keySet().stream()
+        .filter(key -> !services.containsKey(key))
+        .forEach(root.get("services")::ignore);
+  }
+
   private void translate() {
     if (services.isEmpty()) {
       report.refuse("the project has no services, or they need --profile");
     }
-    services.values().forEach(this::readDependencies);
     if (options.convert()) {
       images.keepRunningVersions();
     } else {
@@ -160,11 +180,25 @@ public final class ComposePlan {
       lifeCycle.apply(service, images.volumes(service));
       node.place(service, images);
       service.labels().put(ComposeLabels.DIRECTORY, project.directory().toString());
+      if (!service.dependencies.isEmpty()) {
+        service
+            .labels()
+            .put(
+                ComposeLabels.DEPENDS_ON,
+                service.dependencies.stream()
+                    .map(one -> one.target().name)
+                    .collect(Collectors.joining(",")));
+      }
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
     }
     new TiedReservations(stack, report).check(node.id(), services.values());
     root.ignore("name");
+    if (services.size() < all.size()) {
+      Stream.of("volumes", "secrets", "configs")
+          .map(root::get)
+          .forEach(Setting::ignoreUnusedEntries);
+    }
     root.refuseUnread();
   }
 
@@ -180,7 +214,7 @@ public final class ComposePlan {
                   "service_started", "service_healthy", "service_completed_successfully");
               boolean required = entry.get("required").flag(true);
               boolean restart = entry.get("restart").flag(false);
-              PlannedService target = services.get(key);
+              PlannedService target = all.get(key);
               if (target != null) {
                 target.mustComplete |= condition.text().equals("service_completed_successfully");
                 service.dependencies.add(
@@ -226,7 +260,7 @@ public final class ComposePlan {
                   ? Paths.SERVICES + "/create"
                   : DryRuns.UPDATE_SERVICE,
               "services." + service.key,
-              service.spec));
+              service.changesMode() ? withOldMode(service) : service.spec));
     }
     DryRuns.Answer[] responses =
         stack
@@ -245,18 +279,18 @@ public final class ComposePlan {
     }
   }
 
-  private Set<PlannedService> inStartOrder() {
-    Set<PlannedService> ordered = new LinkedHashSet<>();
-    services.values().forEach(service -> addAfterDependencies(service, ordered));
-    return ordered;
+  /** The manager can try the replacement of a service only as an update. */
+  private static JsonNode withOldMode(PlannedService service) {
+    ObjectNode spec = service.spec.deepCopy().remove(List.of("UpdateConfig", "RollbackConfig"));
+    spec.withObject("/TaskTemplate").remove("RestartPolicy");
+    return spec.set("Mode", service.deployed.at("/Spec/Mode"));
   }
 
-  /** Compose has refused cycles. */
-  private static void addAfterDependencies(PlannedService service, Set<PlannedService> ordered) {
-    if (!ordered.contains(service)) {
-      service.dependencies.forEach(one -> addAfterDependencies(one.target(), ordered));
-      ordered.add(service);
-    }
+  private List<PlannedService> inStartOrder() {
+    return services.values().stream()
+        .flatMap(service -> service.withDependencies().stream())
+        .distinct()
+        .toList();
   }
 
   private List<PlannedService> tied() {
@@ -266,7 +300,7 @@ public final class ComposePlan {
   /** The stack's services that the project lacks, by name. */
   private Map<String, JsonNode> obsolete() {
     Map<String, JsonNode> rest = new TreeMap<>(stack.services());
-    services.values().forEach(service -> rest.remove(service.name));
+    all.values().forEach(service -> rest.remove(service.name));
     return rest;
   }
 
@@ -313,22 +347,38 @@ public final class ComposePlan {
 
   /** For each service's name, the services for which it waits. */
   public Map<String, Map<String, StartCondition>> dependencies() {
-    Map<String, Map<String, StartCondition>> all = new LinkedHashMap<>();
+    Map<String, Map<String, StartCondition>> awaited = new LinkedHashMap<>();
     for (PlannedService service : inStartOrder()) {
-      all.put(
+      awaited.put(
           service.name,
           service.dependencies.stream()
               .collect(
                   Collectors.toMap(
                       one -> one.target().name, PlannedService.Dependency::condition)));
     }
-    return all;
+    return awaited;
+  }
+
+  private PlannedService named(String name) {
+    return services.values().stream()
+        .filter(one -> one.name.equals(name))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** See {@link EarlyStops#stopFor}. */
+  public List<String> stopFor(String name) {
+    return stops.stopFor(named(name));
+  }
+
+  /** See {@link EarlyStops#recover}. */
+  public String recover(Set<String> failed) {
+    return stops.recover(failed);
   }
 
   /** Creates or updates a service, and returns a line that says so. */
   public String send(String name) {
-    PlannedService service =
-        services.values().stream().filter(one -> one.name.equals(name)).findFirst().orElseThrow();
+    PlannedService service = named(name);
     images.tag(service); // the new version may change the data, however this deploy ends
     return new ServiceSender(stack, images).send(service);
   }

@@ -51,10 +51,18 @@ final class ComposeProgram {
     return docker.capture(Stream.concat(program.stream(), arguments.stream()).toList(), input);
   }
 
-  /** Returns the resolved project. {@code input}: null to pass on meshctl's standard input. */
-  JsonNode config(List<String> flags, @Nullable String input, Consumer<String> warn) {
+  /**
+   * Returns the resolved project, or its part for some {@code services}. {@code input}: null to
+   * pass on meshctl's standard input.
+   */
+  JsonNode config(
+      List<String> flags, List<String> services, @Nullable String input, Consumer<String> warn) {
     DockerClient.Output output =
-        run(Stream.concat(flags.stream(), Stream.of("config", "--format=json")).toList(), input);
+        run(
+            Stream.of(flags, List.of("config", "--format=json"), services)
+                .flatMap(List::stream)
+                .toList(),
+            input);
     if (output.exitCode() != 0) {
       throw new Failure("Compose cannot read the project: " + output.err().strip());
     }

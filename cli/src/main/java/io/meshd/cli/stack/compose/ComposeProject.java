@@ -21,6 +21,7 @@ final class ComposeProject {
 
   private final ComposeProgram compose;
   private final ComposeOptions options;
+  private final List<String> profiles;
   private final JsonNode model;
   private @Nullable JsonNode probedHere;
   private @Nullable JsonNode probed;
@@ -29,8 +30,22 @@ final class ComposeProject {
   ComposeProject(DockerClient docker, ComposeOptions options, Consumer<String> warn) {
     this.compose = ComposeProgram.find(docker);
     this.options = options;
-    this.model =
-        compose.config(flags(options.files(), "--project-name=" + options.stack()), null, warn);
+    profiles = new ArrayList<>(options.profiles());
+    JsonNode active = read(List.of(), warn);
+    if (options.services().stream().allMatch(active.path("services")::has)) {
+      model = active;
+    } else {
+      // Naming a service activates its profiles. Compose refuses an unknown name.
+      read(options.services(), warn)
+          .path("services")
+          .forEach(one -> one.path("profiles").forEach(name -> profiles.add(name.asText())));
+      model = read(List.of(), warn);
+    }
+  }
+
+  private JsonNode read(List<String> services, Consumer<String> warn) {
+    return compose.config(
+        flags(options.files(), "--project-name=" + options.stack()), services, null, warn);
   }
 
   JsonNode model() {
@@ -41,7 +56,7 @@ final class ComposeProject {
     List<String> flags = new ArrayList<>(List.of(more));
     files.forEach(file -> flags.add("--file=" + DockerClient.fileForChild(file)));
     options.envFiles().forEach(file -> flags.add("--env-file=" + DockerClient.fileForChild(file)));
-    options.profiles().forEach(profile -> flags.add("--profile=" + profile));
+    profiles.forEach(profile -> flags.add("--profile=" + profile));
     return flags;
   }
 
@@ -49,7 +64,8 @@ final class ComposeProject {
   String defaultName() {
     if (defaultName == null) {
       try {
-        defaultName = compose.config(flags(options.files()), "", _ -> {}).path("name").asText();
+        defaultName =
+            compose.config(flags(options.files()), List.of(), "", _ -> {}).path("name").asText();
       } catch (Failure _) {
         defaultName = options.stack(); // a pipe can be read only once
       }
@@ -126,6 +142,6 @@ final class ComposeProject {
     List<String> flags =
         flags(
             List.of("-"), "--project-name=" + options.stack(), "--project-directory=" + directory);
-    return compose.config(flags, file.toString(), _ -> {}).at("/services/probe");
+    return compose.config(flags, List.of(), file.toString(), _ -> {}).at("/services/probe");
   }
 }

@@ -39,9 +39,10 @@ record DeploySettings(PlannedService service, Setting file, Setting deploy) {
     } else {
       field.putObject("Replicated").put("Replicas", count);
     }
-    if (!service.deployed.isMissingNode()) {
+    if (service.changesMode()) {
       String before = PlannedService.mode(service.deployed.path("Spec"));
-      if (!field.has(before)) {
+      // EarlyStops replaces the others. With Swarm's life cycle that would lose data.
+      if (before.startsWith("Global") != service.isGlobal() || service.isConverted()) {
         mode.refuse(
             "an update cannot change the mode from %s to %s: first run `meshctl service rm %s`"
                 .formatted(before, PlannedService.mode(service.spec), service.name));
@@ -72,7 +73,10 @@ record DeploySettings(PlannedService service, Setting file, Setting deploy) {
     detailed.get("delay").copyDurationTo(policy, "Delay");
     detailed.get("window").copyDurationTo(policy, "Window");
     if (service.mustComplete) {
-      policy.removeAll().put("Condition", RestartCondition.NONE.word());
+      boolean retries =
+          translated != RestartCondition.NONE && (restart.isSet() || detailed.exists());
+      policy.put(
+          "Condition", (retries ? RestartCondition.ON_FAILURE : RestartCondition.NONE).word());
     }
   }
 

@@ -156,7 +156,7 @@ record ExistingData(
         volume.refuse("the external volume %s does not exist on this node".formatted(name));
       }
     }
-    if (stack.services().isEmpty()) {
+    if (services.stream().anyMatch(one -> one.deployed.isMissingNode())) {
       checkTakeover(projects);
     }
     for (PlannedService service : services) {
@@ -202,7 +202,7 @@ record ExistingData(
             return;
           }
           String successor = volume.replaceFirst("^" + Pattern.quote(owner), stack.name());
-          if (owner.equals(stack.name())) {
+          if (owner.equals(stack.name()) && stack.services().isEmpty()) {
             report.warn(
                 "volume %s stays behind, because no service of this deploy mounts it"
                     .formatted(volume));
@@ -216,7 +216,9 @@ record ExistingData(
           }
         });
     if (projects.containsValue(stack.name())) {
-      services.forEach(service -> warnOfEmptyVolumes(service, projects.keySet()));
+      services.stream()
+          .filter(service -> service.deployed.isMissingNode())
+          .forEach(service -> warnOfEmptyVolumes(service, projects.keySet()));
     }
   }
 

@@ -111,6 +111,12 @@ record ExistingStack(
     return services;
   }
 
+  /** Includes the tasks of removed services, until they have ended. */
+  static List<Tasks.Task> tasksOf(ApiClient api, String stack) {
+    return List.of(
+        api.get(withLabel(Paths.TASKS, SpecOutline.STACK_LABEL + "=" + stack), Tasks.Task[].class));
+  }
+
   static String withLabel(String path, String label) {
     return ApiClient.filtered(path, FilterSpec.json(List.of(new FilterSpec("label", label))));
   }

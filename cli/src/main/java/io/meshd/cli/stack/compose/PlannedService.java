@@ -155,6 +155,40 @@ final class PlannedService {
         .toList();
   }
 
+  /** It and all services that it depends on, directly or not, each after its dependencies. */
+  Set<PlannedService> withDependencies() {
+    Set<PlannedService> ordered = new LinkedHashSet<>();
+    addAfterDependencies(ordered);
+    return ordered;
+  }
+
+  /** Compose has refused cycles. */
+  private void addAfterDependencies(Set<PlannedService> ordered) {
+    if (!ordered.contains(this)) {
+      dependencies.forEach(one -> one.target().addAfterDependencies(ordered));
+      ordered.add(this);
+    }
+  }
+
+  boolean uses(PlannedService other) {
+    return !equals(other) && withDependencies().contains(other);
+  }
+
+  /** The jobs that must complete before it starts, also for one of its dependencies. */
+  List<PlannedService> awaitedJobs() {
+    return withDependencies().stream()
+        .flatMap(one -> one.dependencies.stream())
+        .filter(one -> one.target().mustComplete && !one.condition().onlyStart())
+        .map(Dependency::target)
+        .distinct()
+        .toList();
+  }
+
+  /** Whether the deployed service has another mode. */
+  boolean changesMode() {
+    return !deployed.isMissingNode() && !mode(deployed.path("Spec")).equals(mode(spec));
+  }
+
   boolean isJob() {
     return mode(spec).endsWith("Job");
   }

@@ -90,10 +90,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
       return "Waiting for the running job " + service.name;
     }
     // Like `docker compose up`, a deploy starts what has stopped.
-    boolean restart =
-        !stack.hasLiveTask(now)
-            || service.dependencies.stream()
-                .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
+    boolean restart = !stack.hasLiveTask(now) || restartsWithDependency(service);
     if (service.mayKeepVolumes && (restart || (!service.isConverted() && differs(service, now)))) {
       service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
     }
@@ -101,6 +98,16 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
         "ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
     post(ExistingStack.updatePath(Paths.SERVICES, now), service);
     return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+  }
+
+  /** Whether the deploy gives a deployed service other containers. */
+  static boolean replacesTasks(PlannedService service) {
+    return differs(service, service.deployed) || restartsWithDependency(service);
+  }
+
+  private static boolean restartsWithDependency(PlannedService service) {
+    return service.dependencies.stream()
+        .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
   }
 
   private void convert(PlannedService service, JsonNode now) {

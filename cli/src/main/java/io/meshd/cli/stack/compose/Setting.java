@@ -117,6 +117,11 @@ final class Setting {
     }
   }
 
+  /** Accepts the entries of which no key was read. */
+  void ignoreUnusedEntries() {
+    entries().values().forEach(entry -> entry.settled |= entry.children.isEmpty());
+  }
+
   /** Refuses any value but these. */
   void allowOnly(String... words) {
     if (isSet() && !List.of(words).contains(text())) {

@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -20,6 +21,15 @@ public final class ComposeLabels {
 
   /** On every service of a project: the directory from which it was last deployed. */
   public static final String DIRECTORY = "meshd.compose.directory";
+
+  /** On a service of a project: the names of those in its depends_on, separated by commas. */
+  public static final String DEPENDS_ON = "meshd.compose.depends-on";
+
+  /**
+   * On a replicated service: the leader stops its tasks and starts none. The value is the job whose
+   * migration needs that. No previous spec has this label, so no rollback stops a service.
+   */
+  public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
   /** On the containers of a plain service: their health check only reports. */
   public static final String PLAIN = "meshd.compose.plain";
@@ -49,6 +59,21 @@ public final class ComposeLabels {
   public static String risks(Collection<String> services) {
     return "these services have Swarm's life cycle, not Compose's: %s. Each new task, also after a crash or a reboot, gets another hostname and empty VOLUMEs where the file mounts nothing, and a failing health check kills it"
         .formatted(String.join(", ", services));
+  }
+
+  /** The value of {@link #STOPPED_FOR}. */
+  public static @Nullable String stoppedFor(Services.ServiceSpec spec) {
+    return spec.labels() == null ? null : spec.labels().get(STOPPED_FOR);
+  }
+
+  public static Services.ServiceSpec withoutStop(Services.ServiceSpec spec) {
+    Map<String, String> labels = spec.labels();
+    if (labels == null || !labels.containsKey(STOPPED_FOR)) {
+      return spec;
+    }
+    Map<String, String> others = new LinkedHashMap<>(labels);
+    others.remove(STOPPED_FOR);
+    return spec.withLabels(others);
   }
 
   public static boolean isPlain(Services.TaskSpec task) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Plans the changes that make the tasks of one service match its spec. */
@@ -124,6 +126,13 @@ final class ServiceTasks {
     homes.record(bySlot);
     if (homes.hold() && service.homes().isEmpty() && bySlot.size() == 1) {
       picker.watchEverything(); // it may inherit the home of another service
+    }
+    if (ComposeLabels.stoppedFor(service.spec()) != null) {
+      for (Slot slot : bySlot.values()) {
+        Stream.concat(slot.live.stream(), slot.leaving.stream())
+            .forEach(task -> plan.end(task, TaskState.SHUTDOWN));
+      }
+      return bySlot.values();
     }
     int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.state.machine;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EndpointRecord;
@@ -95,8 +96,6 @@ final class ServiceTransitions {
     ServiceRecord.Edit edit = old.new Edit();
     edit.spec = spec;
     edit.imagePulls = null;
-    edit.previousSpec = old.spec();
-    edit.previousSpecVersion = old.specVersion();
     edit.ports = PublishedPorts.allocate(draft, old.id(), spec, old.ports());
     edit.specVersion = specVersion(draft, old, spec, edit.ports, command.rollback() != null);
     String published = publishNetwork(draft, spec);
@@ -121,7 +120,7 @@ final class ServiceTransitions {
       edit.jobStatus = jobStatus(draft, iteration + 1);
     }
     edit.registryAuth = storedAuth(spec, registryAuth(command, old));
-    edit.previousRegistryAuth = old.registryAuth();
+    setPrevious(draft, old, edit);
     if (edit.ingressSource == null && command.byUser()) {
       edit.ingressSource = SourceChanges.ingressSource(draft, spec);
     }
@@ -134,6 +133,20 @@ final class ServiceTransitions {
             && (command.rollback() != null || publishesOnSameNetwork(draft, spec, old));
     allocateNodeAddresses(draft, spec, wasPublished);
     return old.id();
+  }
+
+  /** A stop for a migration, and its end, are no versions to which a rollback could return. */
+  private static void setPrevious(Draft draft, ServiceRecord old, ServiceRecord.Edit edit) {
+    Services.ServiceSpec previous = old.spec();
+    if (draft.means(CommandFormat.COMPOSE_ORDER)) {
+      previous = ComposeLabels.withoutStop(old.spec());
+      if (!edit.spec.equals(old.spec()) && ComposeLabels.withoutStop(edit.spec).equals(previous)) {
+        return;
+      }
+    }
+    edit.previousSpec = previous;
+    edit.previousSpecVersion = old.specVersion();
+    edit.previousRegistryAuth = old.registryAuth();
   }
 
   /** Begins a run of a job. As in Swarm every update does, whatever it changes. */

@@ -50,6 +50,19 @@ final class LabelGatesTest extends ApiOnSocket {
         spec.toString());
   }
 
+  @Test
+  void refusesAStopForAMigration() throws IOException {
+    older.describe("n1", Map.of("meshd.log-format", "16"));
+    ObjectNode spec = (ObjectNode) Json.MAPPER.readTree(SERVICE);
+    spec.withObject("/Labels").put(ComposeLabels.STOPPED_FOR, "migrate");
+    assertRefused(
+        400,
+        "meshd on host1 is too old for meshd.compose.stopped-for: upgrade all managers first",
+        "POST",
+        "/services/create",
+        spec.toString());
+  }
+
   /** Versions that accepted any label wrote such entries, which must replay. */
   @Test
   void storedWaitForNeedsNoNewerFormat() throws IOException {
