@@ -36,6 +36,9 @@ final class LogLines {
   private final NameResolver names;
   private final Map<String, String> prefixes = new HashMap<>();
 
+  /** By the details, which are the same in all lines of a task. */
+  private final Map<String, String> heads = new HashMap<>();
+
   LogLines(ApiClient api, Style style, int slotWidth) {
     this.api = api;
     this.style = style;
@@ -53,18 +56,17 @@ final class LogLines {
     if (words.length < parts) {
       throw new Failure("invalid context in log message: " + text.strip());
     }
-    Map<String, String> details = details(words[parts - 2]);
-    StringBuilder out = new StringBuilder();
-    if (style.timestamps) {
-      out.append(words[0]).append(' ');
-    }
-    out.append(
-        PlainText.line(prefix(take(details, NODE), take(details, SERVICE), take(details, TASK))));
-    out.append("    | ");
-    if (style.details) {
-      out.append(HumanText.pairs(details, ",")).append(' ');
-    }
-    return out.append(words[parts - 1]).toString().getBytes(StandardCharsets.ISO_8859_1);
+    String head = heads.computeIfAbsent(words[parts - 2], this::head);
+    return ((style.timestamps ? words[0] + " " : "") + head + words[parts - 1])
+        .getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /** What is printed for a line's details. */
+  private String head(String text) {
+    Map<String, String> details = details(text);
+    String name =
+        PlainText.line(prefix(take(details, NODE), take(details, SERVICE), take(details, TASK)));
+    return name + "    | " + (style.details ? HumanText.pairs(details, ",") + " " : "");
   }
 
   private static Map<String, String> details(String text) {

@@ -9,7 +9,10 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.TimeSpec;
 import io.meshd.cli.http.ApiClient;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -21,6 +24,7 @@ import picocli.CommandLine.Option;
 @Command(description = "Fetch the logs of a service or task")
 public final class ServiceLogs extends CliCommand {
   private static final String RAW_STREAM = "application/vnd.docker.raw-stream";
+  private static final int BUFFER_BYTES = 64 * 1024;
 
   @Option(
       names = {"-f", "--follow"},
@@ -117,7 +121,7 @@ public final class ServiceLogs extends CliCommand {
       if (RAW_STREAM.equals(answer.headers().get("content-type"))) {
         copy(answer.body()); // of a terminal: text without frames
       } else {
-        copy(new FrameReader(answer.body()), lines);
+        copy(new BufferedInputStream(answer.body(), BUFFER_BYTES), lines);
       }
     } catch (IOException e) {
       throw new Failure("error reading logs: " + e.getMessage());
@@ -125,18 +129,37 @@ public final class ServiceLogs extends CliCommand {
     return 0;
   }
 
-  private void copy(FrameReader frames, @Nullable LogLines lines) throws IOException {
-    for (FrameReader.Frame frame = frames.next(); frame != null; frame = frames.next()) {
-      byte[] payload = frame.payload();
-      if (frame.stream() == 3) {
-        out().flush();
-        throw new Failure(
-            "error from daemon in stream: " + new String(payload, StandardCharsets.UTF_8).strip());
+  /** Prints the lines that have arrived together with one write. */
+  private void copy(InputStream in, @Nullable LogLines lines) throws IOException {
+    FrameReader frames = new FrameReader(in);
+    ByteArrayOutputStream batch = new ByteArrayOutputStream();
+    PrintStream target = out();
+    try {
+      for (FrameReader.Frame frame = frames.next(); frame != null; frame = frames.next()) {
+        byte[] payload = frame.payload();
+        if (frame.stream() == 3) {
+          throw new Failure(
+              "error from daemon in stream: "
+                  + new String(payload, StandardCharsets.UTF_8).strip());
+        }
+        PrintStream next = frame.stream() == 2 ? session().err() : out();
+        if (!next.equals(target)) {
+          print(batch, target);
+          target = next;
+        }
+        batch.writeBytes(lines == null ? payload : lines.format(payload));
+        if (in.available() == 0 || batch.size() >= BUFFER_BYTES) {
+          print(batch, target);
+        }
       }
-      PrintStream target = frame.stream() == 2 ? session().err() : out();
-      byte[] text = lines == null ? payload : lines.format(payload);
-      target.write(text, 0, text.length);
-      target.flush();
+    } finally {
+      print(batch, target);
     }
+  }
+
+  private static void print(ByteArrayOutputStream batch, PrintStream target) {
+    target.write(batch.toByteArray(), 0, batch.size());
+    target.flush();
+    batch.reset();
   }
 }

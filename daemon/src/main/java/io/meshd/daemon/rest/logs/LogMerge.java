@@ -56,7 +56,7 @@ public final class LogMerge {
   }
 
   void add(TaskRecord task, Source source) {
-    SortedMap<String, String> context = context(task);
+    Context context = context(task);
     open.add(task.id());
     fanIn.add(
         "log-" + task.name(),
@@ -79,12 +79,19 @@ public final class LogMerge {
     return writing.isLocked() && !open.stream().allMatch(exists);
   }
 
-  private static SortedMap<String, String> context(TaskRecord task) {
+  /** The details of all lines of a task, and their text. */
+  private record Context(SortedMap<String, String> details, String text) {
+    Context(SortedMap<String, String> details) {
+      this(details, join(details));
+    }
+  }
+
+  private static Context context(TaskRecord task) {
     SortedMap<String, String> context = new TreeMap<>();
     context.put("com.docker.swarm.node.id", task.nodeId());
     context.put("com.docker.swarm.service.id", task.serviceId());
     context.put("com.docker.swarm.task.id", task.id());
-    return context;
+    return new Context(context);
   }
 
   /** Sends a warning as a line of the task's stderr: an error would end the client's stream. */
@@ -115,10 +122,11 @@ public final class LogMerge {
   /** A sink that writes the log of a single task. */
   public static TaskLogs.LogSink lines(LogRequest request, OutputStream out) {
     LogMerge single = new LogMerge(request, out, false);
-    return line -> single.write(Collections.emptySortedMap(), line);
+    Context none = new Context(Collections.emptySortedMap());
+    return line -> single.write(none, line);
   }
 
-  private void write(SortedMap<String, String> context, TaskLogs.Line line) throws IOException {
+  private void write(Context context, TaskLogs.Line line) throws IOException {
     if (!request.wants(line.stderr())) {
       return;
     }
@@ -140,7 +148,7 @@ public final class LogMerge {
   }
 
   /** Time and details, each followed by a space, if they are asked for. */
-  private String before(SortedMap<String, String> context, TaskLogs.Line line) {
+  private String before(Context context, TaskLogs.Line line) {
     String before = "";
     if (request.selection().times() && line.time() != null) {
       before = TIME.format(line.time()) + " ";
@@ -149,16 +157,20 @@ public final class LogMerge {
   }
 
   /** Joins the details of a line, sorted by name as in Docker (moby httputils, WriteLogStream). */
-  private static String details(SortedMap<String, String> context, String ofLine) {
-    SortedMap<String, String> all = context;
-    if (!ofLine.isEmpty()) {
-      all = new TreeMap<>();
-      for (String detail : ofLine.split(",", -1)) {
-        String[] pair = detail.split("=", 2);
-        all.put(pair[0], pair.length < 2 ? "" : pair[1]);
-      }
-      all.putAll(context);
+  private static String details(Context context, String ofLine) {
+    if (ofLine.isEmpty()) {
+      return context.text;
     }
+    SortedMap<String, String> all = new TreeMap<>();
+    for (String detail : ofLine.split(",", -1)) {
+      String[] pair = detail.split("=", 2);
+      all.put(pair[0], pair.length < 2 ? "" : pair[1]);
+    }
+    all.putAll(context.details);
+    return join(all);
+  }
+
+  private static String join(SortedMap<String, String> all) {
     return all.entrySet().stream()
         .map(detail -> detail.getKey() + "=" + detail.getValue())
         .collect(Collectors.joining(","));
@@ -179,6 +191,13 @@ public final class LogMerge {
    */
   void await() throws InterruptedException {
     fanIn.await();
+    reportMissing();
+    if (out instanceof LineBatches batches) {
+      batches.sendRest();
+    }
+  }
+
+  private void reportMissing() {
     if (missing.isEmpty() || stopped()) {
       return;
     }

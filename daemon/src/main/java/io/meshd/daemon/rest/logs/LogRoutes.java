@@ -18,7 +18,6 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -178,7 +177,7 @@ public final class LogRoutes {
   private static LogMerge merge(Exchange exchange, LogRequest request, Services.TaskSpec spec) {
     boolean terminal = Boolean.TRUE.equals(spec.containerSpec().tty());
     String type = terminal ? LogFrames.RAW_CONTENT_TYPE : LogFrames.CONTENT_TYPE;
-    LogMerge merge = new LogMerge(request, exchange.stream(200, type), terminal);
+    LogMerge merge = new LogMerge(request, new LineBatches(exchange.stream(200, type)), terminal);
     exchange.onDisconnect(merge::stop);
     return merge;
   }
@@ -234,13 +233,15 @@ public final class LogRoutes {
     Thread reader = Thread.currentThread();
     exchange.onDisconnect(reader::interrupt);
     // Not closed after an error, or the leader would take the log for complete.
-    OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE);
+    LineBatches out = new LineBatches(exchange.stream(200, LogFrames.CONTENT_TYPE));
     try {
       tasks.logs(id, asked.lines(), line -> LineFrames.write(out, line, parts));
     } catch (IOException e) {
       if (tasks.knows(id)) {
         throw new ApiException(503, "cannot read the log of task " + id + ": " + e.getMessage());
       }
+    } finally {
+      out.sendRest();
     }
   }
 }
