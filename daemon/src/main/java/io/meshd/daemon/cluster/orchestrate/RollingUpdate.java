@@ -105,7 +105,7 @@ final class RollingUpdate {
       if (active) {
         explainWait(null);
         complete(slots);
-      } else if (notStarted && changesEndpoint()) {
+      } else if (notStarted && (changesEndpoint() || precedesFirstTasks(slots))) {
         plan.updateStatus(service, UpdateState.UPDATING, IN_PROGRESS);
       }
       return;
@@ -172,6 +172,18 @@ final class RollingUpdate {
         && service.jobStatus() == null
         && (ServiceSpecs.dnsrr(previous) != ServiceSpecs.dnsrr(service.spec())
             || !plainPorts(previous).equals(plainPorts(service.spec())));
+  }
+
+  /**
+   * Whether the last update has changed the template of a service that has had no task yet. In
+   * Swarm it would have had some, so clients wait for the status of an update here too.
+   */
+  private boolean precedesFirstTasks(Collection<Slot> slots) {
+    return service.previousSpec() != null
+        && service.jobStatus() == null
+        && service.specVersion() != service.previousSpecVersion()
+        && !slots.isEmpty()
+        && slots.stream().allMatch(slot -> slot.newest() == null);
   }
 
   /** The ports without the settings that are only labels to Docker's clients. */
