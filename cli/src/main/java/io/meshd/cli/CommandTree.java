@@ -56,6 +56,7 @@ import io.meshd.cli.service.ServiceUnpublish;
 import io.meshd.cli.service.ServiceUpdate;
 import io.meshd.cli.stack.StackCommand;
 import io.meshd.cli.stack.StackDeploy;
+import io.meshd.cli.stack.StackRollback;
 import io.meshd.cli.swarm.SwarmBackup;
 import io.meshd.cli.swarm.SwarmCa;
 import io.meshd.cli.swarm.SwarmInit;
@@ -141,6 +142,7 @@ final class CommandTree {
       case "stack ls" -> new StackCommand.Ls();
       case "stack ps" -> new StackCommand.Ps();
       case "stack rm" -> new StackCommand.Rm();
+      case "stack rollback" -> new StackRollback();
       case "stack services" -> new StackCommand.ServicesOf();
       case "config create" -> new ConfigCreate();
       case "config inspect" -> new ConfigInspect();
@@ -250,7 +252,7 @@ final class CommandTree {
           case "service" ->
               "access create inspect logs ls move ps publish rebalance rm rollback scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
-          case "stack" -> "deploy ls ps rm services";
+          case "stack" -> "deploy ls ps rm rollback services";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";
           case "plugin" -> "install rm";

@@ -29,7 +29,7 @@ public final class ClusterPoll {
   /**
    * Reads until the result is {@code done}; false if the limit passes first. Zero is no limit.
    *
-   * @throws Failure of {@code done}, or of {@code read} for a missing object or a lasting outage
+   * @throws Failure of {@code done}, or of {@code read} for a refused request or a lasting outage
    */
   public <T> boolean until(Duration limit, Supplier<T> read, Predicate<T> done) {
     respondedNanos = clock.nanoTime();
@@ -43,7 +43,7 @@ public final class ClusterPoll {
       respondedNanos = clock.nanoTime();
       return Optional.of(result);
     } catch (Failure e) {
-      if ((e instanceof ApiFailure response && response.notFound())
+      if ((e instanceof ApiFailure response && response.status() < 500)
           || clock.nanoTime() - respondedNanos > API_OUTAGE.toNanos()) {
         throw e;
       }

@@ -68,6 +68,16 @@ public final class ApiClient {
     return new ApiClient(host, httpOf(host, "meshctl-ps"), prefix);
   }
 
+  /** A client that asks as another program would; {@code version} is a prefix such as /v1.47. */
+  public ApiClient as(String agent, String version) {
+    return new ApiClient(host, httpOf(host, agent), version);
+  }
+
+  /** Opens the response to a GET whatever its status is, to pass it on. */
+  public UnixHttp.Answer relay(String path, Map<String, String> headers) {
+    return send("GET", path, headers, null, false);
+  }
+
   private ApiClient(String host, UnixHttp http, String prefix) {
     this.prefix = prefix;
     this.host = host;

@@ -66,7 +66,7 @@ final class Convergence {
       while (true) {
         Optional<Rollout> last = poll.attempt(() -> reader.service(reference)).filter(wait::isOver);
         if (last.isPresent()) {
-          last.get().volumeWarnings().forEach(session.err()::println);
+          last.get().volumeWarnings(true).forEach(session.err()::println);
           last.get().unreadyNodeWarnings().forEach(session.err()::println);
           return 0;
         }
@@ -137,7 +137,9 @@ final class Convergence {
     }
     long now = clock.nanoTime();
     convergedAt = before ? convergedAt : now;
-    long left = monitor(rollout.service()).toNanos() - (now - convergedAt);
+    long left =
+        monitor(rollout.service()).toNanos()
+            - Math.max(now - convergedAt, rollout.settledFor().toNanos());
     if (left > 0) {
       progress.show(
           "verify",

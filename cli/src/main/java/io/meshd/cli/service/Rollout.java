@@ -46,6 +46,10 @@ public record Rollout(
   public static final Duration STABLE = Duration.ofSeconds(5);
 
   private static final Duration RECENT = Duration.ofMinutes(2);
+  private static final Duration LONG_AGO = Duration.ofDays(365);
+
+  /** A node's clock that is slower by this much lets a task that was long pending count as old. */
+  private static final Duration CLOCK_ERROR = Duration.ofSeconds(30);
 
   /** The leader's reason for a task or an update that the label wait-for holds back. */
   private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
@@ -136,6 +140,81 @@ public record Rollout(
 
   /** The verdict of a deploy, which also waits for the leader's, and fails after a rollback. */
   public Verdict judge(Instant now) {
+    return judge(now, service.updateStatus());
+  }
+
+  /** The verdict of a rollback that was asked for. */
+  public Verdict judgeRollback(Instant now) {
+    Services.UpdateStatus update = service.updateStatus();
+    return judge(now, update != null && update.is(UpdateState.ROLLBACK_COMPLETED) ? null : update);
+  }
+
+  /**
+   * How long the present tasks have been as they are, by the leader's clock. That time counts
+   * towards the proof of a converged service. Zero if the leader does not tell its time.
+   */
+  public Duration settledFor() {
+    String time = service.time();
+    if (time == null) {
+      return Duration.ZERO;
+    }
+    Instant now = HumanText.instant(time);
+    Stream<Instant> ofTasks =
+        isJob() ? Stream.empty() : replicas().stream().map(task -> lastChange(task, now));
+    Stream<Instant> ofSpec = hidesLeadersWork() ? Stream.of(lastChangeByUser()) : Stream.empty();
+    return Stream.concat(ofTasks, ofSpec)
+        .max(Instant::compareTo)
+        .map(last -> Duration.between(last, now))
+        .orElse(LONG_AGO);
+  }
+
+  /**
+   * A task's record also changes for a new login. Its status has the node's clock, which may be
+   * slow.
+   */
+  private static Instant lastChange(Tasks.Task task, Instant now) {
+    Instant reported = HumanText.instant(task.status().timestamp());
+    boolean old =
+        reported.isBefore(now.minus(CLOCK_ERROR))
+            && !reported.isBefore(HumanText.instant(task.createdAt()));
+    return old ? reported : HumanText.instant(task.updatedAt());
+  }
+
+  /** Whether the tasks can look complete before the leader has acted on the last change. */
+  private boolean hidesLeadersWork() {
+    Services.ServiceSpec previous = service.previousSpec();
+    return !isJob()
+        && (isGlobal()
+            || (previous != null
+                && !Objects.equals(
+                    previous.taskTemplate().placement(),
+                    service.spec().taskTemplate().placement())));
+  }
+
+  private Instant lastChangeByUser() {
+    Services.UpdateStatus update = service.updateStatus();
+    return HumanText.instant(
+        update == null || update.startedAt() == null ? service.updatedAt() : update.startedAt());
+  }
+
+  /** Whether services that wait for this one may start, although its tasks are still monitored. */
+  public boolean isReady() {
+    Services.UpdateStatus update = service.updateStatus();
+    return hasConverged()
+        && good() > 0
+        && !hidesLeadersWork()
+        && (update == null || !(update.rollback() || update.paused()));
+  }
+
+  /** Whether it is a job, or another service whose tasks have completed for good. */
+  public boolean runsOnce() {
+    return isJob()
+        || (!PeriodicWork.is(service.spec())
+            && !replicas().isEmpty()
+            && replicas().stream().allMatch(this::isComplete));
+  }
+
+  private Verdict judge(Instant now, Services.@Nullable UpdateStatus status) {
     List<Tasks.Task> replicas = replicas();
     List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
     long wanted = wanted(replicas);
@@ -150,8 +229,7 @@ public record Rollout(
                     ? "complete"
                     : hasOldTasks() ? "updated" : "running");
     Services.UpdateStatus update =
-        Objects.requireNonNullElse(
-            service.updateStatus(), new Services.UpdateStatus(null, null, null, null));
+        Objects.requireNonNullElse(status, new Services.UpdateStatus(null, null, null, null));
     if (update.rollback()) {
       return new Verdict(
           update.is(UpdateState.ROLLBACK_STARTED) ? State.WAITING : State.FAILED,
@@ -415,14 +493,14 @@ public record Rollout(
   }
 
   /** A line if the service has become held, and one for each slot that has left its data. */
-  public List<String> volumeWarnings() {
+  public List<String> volumeWarnings(boolean specIsNew) {
     ServiceVolumes volumes = service.localVolumes();
     if (volumes == null) {
       return List.of();
     }
     String name = service.spec().name();
     List<String> lines = new ArrayList<>();
-    if (volumes.newlyHeld() && volumes.movable()) {
+    if (specIsNew && volumes.newlyHeld() && volumes.movable()) {
       lines.add(
           "%s is held on %s by its %s: it waits for that node instead of failing over, unless you add the label %s=true"
               .formatted(name, volumes.holders(), volumes.text(), DisposableData.KEY));

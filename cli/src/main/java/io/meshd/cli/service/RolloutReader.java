@@ -22,6 +22,8 @@ import java.util.stream.Collectors;
  * taken for those of the update.
  */
 public record RolloutReader(ApiClient api) {
+  private static final String WITH_TIME = "?time=true";
+
   /** Reads one service, by its name or ID. */
   Rollout service(String reference) {
     Map<String, Nodes.Node> nodes = nodes();
@@ -29,7 +31,8 @@ public record RolloutReader(ApiClient api) {
     List<Tasks.Task> current = tasks(which, true);
     List<Tasks.Task> outdated = tasks(which, false);
     Services.Service service =
-        api.get(Paths.SERVICES + "/" + ApiClient.encode(reference), Services.Service.class);
+        api.get(
+            Paths.SERVICES + "/" + ApiClient.encode(reference) + WITH_TIME, Services.Service.class);
     return rollout(service, current, outdated, nodes);
   }
 
@@ -64,7 +67,7 @@ public record RolloutReader(ApiClient api) {
     Map<String, List<Tasks.Task>> outdated = byService(tasks(ofTasks, false));
     Map<String, Rollout> rollouts = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (Services.Service service :
-        api.list(Paths.SERVICES, List.of(ofServices), Services.Service[].class)) {
+        api.list(Paths.SERVICES + WITH_TIME, List.of(ofServices), Services.Service[].class)) {
       rollouts.put(
           service.spec().name(),
           rollout(

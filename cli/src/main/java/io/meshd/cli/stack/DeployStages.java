@@ -2,7 +2,7 @@ package io.meshd.cli.stack;
 
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.service.Progress;
-import io.meshd.cli.stack.compose.StartCondition;
+import io.meshd.cli.stack.plan.StartCondition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -52,7 +52,7 @@ final class DeployStages {
                 .anyMatch(targets -> targets.containsKey(name) && targets.get(name).required()));
   }
 
-  /** For a stack file, whose services the docker client has sent. */
+  /** For services that are sent already. */
   static DeployStages none() {
     return new DeployStages(Map.of(), _ -> List.of(), _ -> {}, false);
   }
@@ -122,6 +122,11 @@ final class DeployStages {
                   }
                 }));
     return free;
+  }
+
+  /** Whether {@link #sendDue} has new work. */
+  boolean hasDue() {
+    return stopping.isEmpty() && held.values().stream().anyMatch(Map::isEmpty);
   }
 
   boolean allSent() {

@@ -15,103 +15,82 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Remembers the specs that a deploy has sent, to notice when somebody else replaces one. */
 final class DeployedSpecs {
-  /** Only the client's output tells this deploy's services from others of the stack. */
-  private static final Pattern SENDING = Pattern.compile("(?:Creating|Updating) service (\\S+)");
-
   private final ApiClient api;
   private final Set<String> names = new TreeSet<>();
   private final Map<String, Services.ServiceSpec> specs = new HashMap<>();
   private final Set<String> contested = new HashSet<>();
-  private @Nullable String sending;
+  private final Set<String> unchanged = new HashSet<>();
 
-  /** The stack's specs before the deploy, by name; null if they could not be read. */
-  private @Nullable Map<String, Services.ServiceSpec> before;
+  /** The stack's services before the deploy, by name. */
+  private final Map<String, Services.Service> before;
 
-  DeployedSpecs(ApiClient api) {
+  /** Reads the stack as it is before the deploy. */
+  DeployedSpecs(ApiClient api, String stack) {
     this.api = api;
-  }
-
-  /** Call it before the client runs. */
-  void readStack(String stack) {
     List<FilterSpec> label =
         List.of(new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack));
-    try {
-      before =
-          api.list(Paths.SERVICES, label, Services.Service[].class).stream()
-              .collect(Collectors.toMap(one -> one.spec().name(), Services.Service::spec));
-    } catch (Failure _) {
-      // The client reports it.
-    }
+    before =
+        api.list(Paths.SERVICES, label, Services.Service[].class).stream()
+            .collect(Collectors.toMap(one -> one.spec().name(), one -> one));
   }
 
-  /** Takes each line of the docker client, which names a service after it has sent the last one. */
-  void onOutput(String line) {
-    Matcher next = SENDING.matcher(line);
-    if (next.lookingAt()) {
-      readSent();
-      sending = next.group(1);
-      names.add(sending);
-    }
-  }
-
-  /** For a service that meshctl has sent itself. */
+  /** Reads a service that has just been sent. */
   void onSent(String name) {
-    sending = name;
     names.add(name);
-    readSent();
-  }
-
-  boolean wasComposeProject() {
-    return before != null && before.values().stream().anyMatch(ComposePlan::hasMade);
-  }
-
-  /** Whether a manager has responded to {@link #readStack}. */
-  boolean hasReadStack() {
-    return before != null;
-  }
-
-  /** Reads the service that the client has named last. */
-  void readSent() {
-    String name = sending;
     try {
-      if (name != null) {
-        remember(
-            name, api.get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class));
-      }
+      remember(
+          name, api.get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class));
     } catch (Failure _) {
       // The wait reads it again, and reports an error that lasts.
     }
   }
 
+  boolean wasComposeProject() {
+    return before.values().stream().map(Services.Service::spec).anyMatch(ComposePlan::hasMade);
+  }
+
   private void remember(String name, Services.Service service) {
     specs.put(name, service.spec());
+    Services.Service first = before.get(name);
     Services.ServiceSpec previous = service.previousSpec();
-    if (before != null && previous != null && !essence(previous).equals(essence(service.spec()))) {
-      Services.ServiceSpec first = before.get(name);
-      // A deploy does not send a job that is already running with its spec.
-      boolean unsent = service.jobStatus() != null && service.spec().equals(first);
-      if (!unsent && (first == null || !essence(first).equals(essence(previous)))) {
+    boolean sameHistory =
+        first != null
+            && Objects.equals(previous, first.previousSpec())
+            && Objects.equals(service.deploy(), first.deploy());
+    if (first != null
+        && sameHistory
+        && service.spec().equals(first.spec())
+        && service.jobStatus() == null) {
+      unchanged.add(name);
+    }
+    if (previous != null && !essence(previous).equals(essence(service.spec()))) {
+      Services.ServiceSpec expected = sameHistory ? service.spec() : previous;
+      if (first == null || !essence(first.spec()).equals(essence(expected))) {
         contested.add(name);
       }
     }
   }
 
-  /** Whether two versions arrived while the client ran. Either may be this deploy's. */
+  /**
+   * Whether the deploy has left the service as it was. A job is never unchanged, because it runs.
+   */
+  boolean isUnchanged(String name) {
+    return unchanged.contains(name);
+  }
+
+  /** Whether two versions arrived since the deploy began. Either may be this deploy's. */
   boolean isContested(String name) {
     return contested.contains(name);
   }
 
-  /** Empty if the client has named none. */
   Set<String> names() {
     return names;
   }

@@ -7,10 +7,13 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.stack.compose.ComposeOptions;
 import io.meshd.cli.stack.compose.ComposePlan;
+import io.meshd.cli.stack.file.StackFilePlan;
+import io.meshd.cli.stack.plan.DeployPlan;
+import io.meshd.cli.stack.plan.NodeVersions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -41,7 +44,7 @@ public final class StackDeploy extends CliCommand {
           "Give Compose's life cycle to a project that meshd 0.7 deployed, keeping its data (with --compose)")
   boolean convert;
 
-  @Option(names = "--dry-run", description = "Print what would be deployed (with --compose)")
+  @Option(names = "--dry-run", description = "Print what would change, and change nothing")
   boolean dryRun;
 
   @Option(
@@ -77,6 +80,12 @@ public final class StackDeploy extends CliCommand {
   @Nullable String resolveImage;
 
   @Option(
+      names = "--rollback-on-failure",
+      description =
+          "Undo this deploy's changes if it fails, except where a new image has run on stored data")
+  boolean rollbackOnFailure;
+
+  @Option(
       names = "--timeout",
       paramLabel = "duration",
       description =
@@ -98,26 +107,16 @@ public final class StackDeploy extends CliCommand {
     if (timeout.nanos() < 0) {
       throw new Failure("--timeout must not be negative");
     }
-    if (compose) {
-      deployProject();
-      return 0;
+    if (rollbackOnFailure && detach) {
+      throw new Failure("--rollback-on-failure must wait for the result: leave out --detach");
     }
-    if (arguments.size() > 1) {
-      throw new Failure("only a deploy with --compose takes services after the stack's name");
-    }
-    if (convert) {
-      throw new Failure("--convert needs --compose");
-    }
-    if (dryRun || !envFiles.isEmpty() || !profiles.isEmpty()) {
-      throw new Failure("--dry-run, --env-file and --profile need --compose");
-    }
-    return deployStackFile();
-  }
-
-  private void deployProject() {
     if (resolveImage != null && !List.of("always", "changed", "never").contains(resolveImage)) {
       throw new Failure("--resolve-image must be always, changed or never");
     }
+    return compose ? deployProject() : deployStackFile();
+  }
+
+  private int deployProject() {
     ComposePlan checked =
         ComposePlan.of(
             session(),
@@ -129,86 +128,89 @@ public final class StackDeploy extends CliCommand {
                 profiles,
                 resolveImage,
                 withRegistryAuth,
-                convert));
-    if (dryRun) {
-      checked.printDryRun(prune);
-      return;
-    }
+                convert,
+                prune));
     long begun = session().clock().nanoTime();
-    ComposePlan plan = checked.withImages(timeout);
-    DeployedSpecs deployed = new DeployedSpecs(api());
-    deployed.readStack(argument(0));
+    DeployPlan plan = dryRun ? checked : checked.withImages(timeout);
+    return carryOut(plan, new DeployedSpecs(api(), argument(0)), begun);
+  }
+
+  private int deployStackFile() {
+    if (arguments.size() > 1) {
+      throw new Failure("only a deploy with --compose takes services after the stack's name");
+    }
+    if (convert || !envFiles.isEmpty() || !profiles.isEmpty()) {
+      throw new Failure("--convert, --env-file and --profile need --compose");
+    }
+    if (dryRun || rollbackOnFailure) {
+      NodeVersions.requireManagers(api(), dryRun ? "--dry-run" : "--rollback-on-failure");
+    }
+    DeployedSpecs deployed = new DeployedSpecs(api(), argument(0));
+    if (deployed.wasComposeProject()) {
+      throw new Failure(
+          "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or constrain the services with data to their node and remove the stack first"
+              .formatted(argument(0)));
+    }
+    DockerClient docker = session().docker();
+    List<String> flags = flags(docker);
+    IgnoredNetworkChanges.warn(session(), argument(0), paths());
+    // The client's lines would announce changes that are only planned.
+    Optional<StackFilePlan> plan =
+        StackFilePlan.read(
+            session(), argument(0), host -> docker.run(host, "deploy", flags, _ -> {}) == 0);
+    if (plan.isEmpty() && ComposeHint.helps(docker.lastErrors())) {
+      session().err().println(ComposeHint.TEXT);
+    }
+    return plan.map(one -> carryOut(one, deployed, session().clock().nanoTime())).orElse(1);
+  }
+
+  /** Applies the plan and watches the result. {@code begunNanos}: the start of the timeout. */
+  private int carryOut(DeployPlan plan, DeployedSpecs deployed, long begunNanos) {
+    if (dryRun) {
+      plan.printDryRun();
+      return 0;
+    }
+    String id = session().clock().now().toEpochMilli() + "-" + Long.toHexString(begunNanos);
     plan.prepare();
     DeployStages stages =
         new DeployStages(
-            plan.dependencies(), plan::stopFor, name -> send(plan, name, deployed), detach);
+            plan.dependencies(),
+            plan::stopFor,
+            name -> report(name, plan.send(name, id), deployed),
+            detach);
     StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, quiet);
     try {
-      watch.await(timeout, begun);
+      watch.await(timeout, begunNanos);
     } catch (Failure e) {
-      throw new Failure(
+      String cause =
           e.text()
               + stages.describeHeld()
               + plan.recover(watch.failed())
-              + (e.text().contains("unhealthy container") ? HEALTH_HINT : ""));
+              + (compose && e.text().contains("unhealthy container") ? HEALTH_HINT : "");
+      if (!rollbackOnFailure) {
+        throw new Failure(cause);
+      }
+      session().err().println(cause);
+      throw new Failure(new DeployUndo(session(), argument(0), quiet).afterFailure(id, timeout));
     }
-    plan.finish(prune);
+    plan.finish();
     if (!detach) {
       out().println("Stack " + argument(0) + " is deployed");
     }
+    return 0;
   }
 
   private List<String> paths() {
     return files.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
   }
 
-  private void send(ComposePlan plan, String name, DeployedSpecs deployed) {
-    String line = plan.send(name);
+  private void report(String name, String line, DeployedSpecs deployed) {
     deployed.onSent(name);
     // On a terminal, a further line would displace those of the progress.
-    if (quiet || !session().terminal()) {
-      out().println(line);
+    if (quiet || detach || !session().terminal()) {
+      out().println(deployed.isUnchanged(name) ? "Service " + name + " is unchanged" : line);
       out().flush();
     }
-  }
-
-  private int deployStackFile() {
-    DockerClient docker = session().docker();
-    DeployedSpecs deployed = new DeployedSpecs(api());
-    List<String> flags = flags(docker);
-    deployed.readStack(argument(0));
-    if (deployed.wasComposeProject()) {
-      throw new Failure(
-          "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or constrain the services with data to their node and remove the stack first"
-              .formatted(argument(0)));
-    }
-    if (deployed.hasReadStack()) {
-      IgnoredNetworkChanges.warn(session(), argument(0), paths());
-    }
-    AtomicBoolean begun = new AtomicBoolean();
-    int code =
-        docker.run(
-            api().host(),
-            "deploy",
-            flags,
-            line -> {
-              out().println(line);
-              out().flush();
-              deployed.onOutput(line);
-              begun.set(true);
-            });
-    if (code != 0
-        && !begun.get()
-        && deployed.hasReadStack()
-        && ComposeHint.helps(docker.lastErrors())) {
-      session().err().println(ComposeHint.TEXT);
-    }
-    if (code == 0 && !detach) {
-      deployed.readSent();
-      new StackWatch(session(), argument(0), deployed, DeployStages.none(), quiet).await(timeout);
-      out().println("Stack " + argument(0) + " is deployed");
-    }
-    return code;
   }
 
   private List<String> flags(DockerClient docker) {

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,6 +32,12 @@ import java.util.stream.Stream;
 final class StackWatch {
   /** Time for another deploy to create an awaited service. */
   private static final Duration MISSING = Duration.ofMinutes(1);
+
+  private static final Duration POLL = Duration.ofMillis(250);
+
+  // Each level of dependencies waits for a poll, and most deploys are short.
+  private static final Duration QUICK_POLL = Duration.ofMillis(100);
+  private static final Duration QUICK_POLLS_FOR = Duration.ofSeconds(10);
 
   private static final String UNHEALTHY_HINT =
       "\nAn unhealthy task runs on, as under Compose. If it is only slow to start, deploy again once it is healthy.";
@@ -50,6 +57,7 @@ final class StackWatch {
   private final Set<String> own = new TreeSet<>();
 
   private Set<String> failed = Set.of();
+  private boolean ofRollback;
 
   private final class Watched {
     final Prospects prospects = new Prospects(clock);
@@ -59,13 +67,13 @@ final class StackWatch {
 
     Watched(Rollout first) {
       rollout = first;
-      verdict = first.judge(clock.now());
+      verdict = judge(first);
     }
 
     void update(Rollout next) {
       Rollout.Verdict before = verdict;
       rollout = next;
-      verdict = next.judge(clock.now());
+      verdict = judge(next);
       sinceNanos = before.equals(verdict) ? sinceNanos : clock.nanoTime();
     }
 
@@ -74,7 +82,12 @@ final class StackWatch {
     }
 
     boolean is(Rollout.State state) {
-      return verdict.state() == state && clock.nanoTime() - sinceNanos >= verdict.proof().toNanos();
+      return verdict.state() == state && !proofLeft().isPositive();
+    }
+
+    private Duration proofLeft() {
+      long settled = verdict.state() == Rollout.State.DONE ? rollout.settledFor().toNanos() : 0;
+      return verdict.proof().minusNanos(Math.max(settled, clock.nanoTime() - sinceNanos));
     }
 
     /** Why a service that has converged is not done yet; empty for any other. */
@@ -82,7 +95,7 @@ final class StackWatch {
       if (verdict.state() != Rollout.State.DONE) {
         return "";
       }
-      Duration left = verdict.proof().minusNanos(clock.nanoTime() - sinceNanos);
+      Duration left = proofLeft();
       return ", but it must stay so for another %d s, %s"
           .formatted(
               Math.max(1, left.toSeconds()),
@@ -116,34 +129,60 @@ final class StackWatch {
     this.missing = new Stopwatches(clock);
   }
 
-  /**
-   * @throws Failure with the cause
-   */
-  void await(GoDuration timeout) {
+  private Rollout.Verdict judge(Rollout rollout) {
+    return ofRollback ? rollout.judgeRollback(clock.now()) : rollout.judge(clock.now());
+  }
+
+  /** Like {@link #await}, for services that are rolled back on purpose. */
+  void awaitRollback(GoDuration timeout) {
+    ofRollback = true;
     await(timeout, clock.nanoTime());
   }
 
-  /** The same with a timeout that has begun at an earlier {@link WaitClock#nanoTime}. */
+  private String subject() {
+    return (ofRollback ? "rollback" : "deploy");
+  }
+
+  /**
+   * @param begunNanos the {@link WaitClock#nanoTime} from which the timeout counts
+   * @throws Failure with the cause
+   */
   void await(GoDuration timeout, long begunNanos) {
     try {
       converge(timeout, Math.max(1, timeout.nanos() - (clock.nanoTime() - begunNanos)));
     } finally {
-      own().forEach(one -> one.rollout.volumeWarnings().forEach(session.err()::println));
+      own()
+          .forEach(
+              one ->
+                  one.rollout
+                      .volumeWarnings(!deployed.isUnchanged(one.name()))
+                      .forEach(session.err()::println));
     }
   }
 
   private void converge(GoDuration timeout, long leftNanos) {
     RolloutReader reader = new RolloutReader(session.api());
-    boolean done =
-        new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))
-            .until(
-                Duration.ofNanos(timeout.nanos() == 0 ? 0 : leftNanos),
-                () -> {
-                  stages.sendDue();
-                  return reader.stack(
-                      stack, all.values().stream().flatMap(one -> one.awaited().stream()).toList());
-                },
-                rollouts -> isDone(rollouts, timeout.nanos() == 0));
+    ClusterPoll poll =
+        new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)));
+    Supplier<Map<String, Rollout>> read =
+        () -> {
+          stages.sendDue();
+          return reader.stack(
+              stack, all.values().stream().flatMap(one -> one.awaited().stream()).toList());
+        };
+    long begun = clock.nanoTime();
+    boolean done;
+    while (true) {
+      Optional<Map<String, Rollout>> rollouts = poll.attempt(read);
+      done = rollouts.isPresent() && isDone(rollouts.get(), timeout.nanos() == 0);
+      long elapsed = clock.nanoTime() - begun;
+      if (done || (timeout.nanos() != 0 && elapsed >= leftNanos)) {
+        break;
+      }
+      if (rollouts.isEmpty() || !stages.hasDue()) {
+        clock.pause(elapsed < QUICK_POLLS_FOR.toNanos() ? QUICK_POLL : POLL);
+      }
+    }
     if (!done) {
       String rest =
           own()
@@ -151,8 +190,8 @@ final class StackWatch {
               .map(one -> one.describe(one.missingProof()))
               .collect(Collectors.joining());
       throw new Failure(
-          "stack %s has not converged after %s, and its deploy continues:%s"
-              .formatted(stack, timeout, rest));
+          "stack %s has not converged after %s, and its %s continues:%s"
+              .formatted(stack, timeout, subject(), rest));
     }
   }
 
@@ -174,9 +213,7 @@ final class StackWatch {
         all.remove(name); // the time before it was sent proves nothing
       }
     }
-    if (own.isEmpty() && stages.allSent()) {
-      own.addAll(rollouts.keySet());
-    }
+
     all.keySet().retainAll(rollouts.keySet());
     rollouts.forEach((name, now) -> all.computeIfAbsent(name, _ -> new Watched(now)).update(now));
     own.forEach(name -> show(requireUnchanged(name)));
@@ -193,7 +230,9 @@ final class StackWatch {
     if (!failures.isEmpty() && !stages.continuesWithout(failures.keySet(), unhealthy)) {
       failed = failures.keySet();
       throw new Failure(
-          "the deploy of stack "
+          "the "
+              + subject()
+              + " of stack "
               + stack
               + " has failed:"
               + String.join("", failures.values())
@@ -204,7 +243,10 @@ final class StackWatch {
         .filter(one -> one.rollout.hasStarted())
         .map(Watched::name)
         .forEach(stages::releaseStarted);
-    own().filter(one -> one.is(Rollout.State.DONE)).map(Watched::name).forEach(stages::release);
+    own()
+        .filter(one -> one.is(Rollout.State.DONE) || one.rollout.isReady())
+        .map(Watched::name)
+        .forEach(stages::release);
     return stages.allSent() && own().allMatch(one -> one.is(Rollout.State.DONE));
   }
 

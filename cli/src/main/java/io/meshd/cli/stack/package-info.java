@@ -1,6 +1,6 @@
 /**
- * {@code meshctl stack}: runs the installed docker client, which reads the stack files, and waits
- * for deploys.
+ * {@code meshctl stack}: a deploy reads its files into a plan, lets the manager check it, applies
+ * it and watches the result, and a rollback undoes it. The installed docker client runs the rest.
  */
 @NullMarked
 package io.meshd.cli.stack;

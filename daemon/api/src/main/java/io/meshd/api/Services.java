@@ -679,6 +679,7 @@ public final class Services {
    * {@code GET /services} and {@code GET /services/{id}}.
    *
    * @param schedulingError why the leader keeps failing to create or change the service's tasks
+   * @param time the leader's clock, RFC 3339; only with the query parameter {@code time}
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Service(
@@ -693,7 +694,21 @@ public final class Services {
       @JsonProperty("ServiceStatus") @Nullable ServiceStatus serviceStatus,
       @JsonProperty("JobStatus") @Nullable JobStatus jobStatus,
       @Extension @JsonProperty("SchedulingError") @Nullable String schedulingError,
-      @Extension @JsonProperty("LocalVolumes") @Nullable ServiceVolumes localVolumes) {}
+      @Extension @JsonProperty("LocalVolumes") @Nullable ServiceVolumes localVolumes,
+      @Extension @JsonProperty("Deploy") @Nullable Deploy deploy,
+      @Extension @JsonProperty("Time") @Nullable String time) {}
+
+  /**
+   * The last deploy by meshctl that has created or changed a service. It names itself by the query
+   * parameter {@code deploy} of these calls.
+   *
+   * @param index orders the deploys of a stack
+   * @param current false after any other update
+   */
+  public record Deploy(
+      @JsonProperty("ID") String id,
+      @JsonProperty("Index") long index,
+      @JsonProperty("Current") boolean current) {}
 
   public record Version(@JsonProperty("Index") long index) {}
 

@@ -1,7 +1,5 @@
 package io.meshd.daemon.rest;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Availability;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
@@ -23,13 +21,11 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
-import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.check.StateGrowth;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.state.machine.StateMachine;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,7 +77,7 @@ final class DryRunRoutes {
 
   private void answer(Exchange exchange, DryRuns.Request request, StateMachine machine)
       throws Exception {
-    Trial trial = new Trial(machine, new StateGrowth());
+    Trial trial = new Trial(machine, new StateGrowth(), new TrialPayloads());
     List<DryRuns.Answer> answers = new ArrayList<>();
     for (DryRuns.Call call : request.calls()) {
       answers.add(answer(exchange, call, trial));
@@ -96,11 +92,13 @@ final class DryRunRoutes {
     if (handler == null) {
       throw new ApiException(400, "POST " + path + " is not supported in a dry run");
     }
-    CallForClient made = CallForClient.post(exchange, path, Json.bytes(withContent(call.body())));
+    ClusterState before = trial.state();
+    CallForClient made =
+        CallForClient.post(exchange, path, Json.bytes(trial.payloads.complete(call, before)));
     try {
       handler.apply(call::id).handle(made, trial);
     } catch (ApiException e) {
-      return new DryRuns.Answer(e.text(), null);
+      return new DryRuns.Answer(e.text(), null, null);
     }
     return new DryRuns.Answer(
         null,
@@ -108,17 +106,10 @@ final class DryRunRoutes {
           case Services.CreateResponse created -> created.warnings();
           case Services.UpdateResponse updated -> updated.warnings();
           case null, default -> null;
-        });
-  }
-
-  /** Gives a secret or config a content of its {@link DryRuns#DATA_SIZE}. */
-  private static JsonNode withContent(JsonNode body) {
-    if (!(body instanceof ObjectNode sized) || !sized.has(DryRuns.DATA_SIZE)) {
-      return body;
-    }
-    ObjectNode filled = sized.deepCopy();
-    int size = Math.clamp(filled.remove(DryRuns.DATA_SIZE).asLong(), 0, PayloadKind.CONFIG.limit());
-    return filled.put("Data", Base64.getEncoder().encodeToString(new byte[size]));
+        },
+        path.equals(DryRuns.UPDATE_SERVICE)
+            ? SpecDifference.of(call.body().path("Name").asText(), before, trial.state())
+            : TrialPayloads.change(call, before, trial.state()));
   }
 
   /** The state of a new cluster of this node, which has a Docker Engine. */
@@ -166,7 +157,8 @@ final class DryRunRoutes {
   }
 
   /** Applies commands to a state of its own, as a log with one manager would. */
-  private record Trial(StateMachine machine, StateGrowth growth) implements Proposer {
+  private record Trial(StateMachine machine, StateGrowth growth, TrialPayloads payloads)
+      implements Proposer {
     @Override
     public Outcome propose(Command command) {
       int agreed = CommandFormat.agreed(state());

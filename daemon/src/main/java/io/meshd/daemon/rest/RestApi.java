@@ -97,7 +97,13 @@ public record RestApi(
                 Paths.SERVICES + "/create",
                 services::createService,
                 DryRuns.UPDATE_SERVICE,
-                services::updateService))
+                services::updateService,
+                DryRuns.REMOVE_SERVICE,
+                services::removeService,
+                Paths.CONFIGS + DryRuns.UPDATE,
+                own -> services.updatePayload(own, PayloadKind.CONFIG),
+                Paths.SECRETS + DryRuns.UPDATE,
+                own -> services.updatePayload(own, PayloadKind.SECRET)))
         .addTo(routes);
     new LogRoutes(cluster, local.logs()).addTo(routes);
 

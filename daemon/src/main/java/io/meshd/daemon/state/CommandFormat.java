@@ -170,6 +170,9 @@ public final class CommandFormat {
   /** Services that stop for a migration, and nodes that tell their default address for ports. */
   public static final int COMPOSE_ORDER = 17;
 
+  /** Services that know the deploy which last changed them. */
+  public static final int DEPLOY_IDS = 17;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = HELD_SLOTS;
 

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param volumeHomes by slot; null for none
  * @param imagePulls those of the running update, by node ID; null for none
  * @param slotMoves by slot; null for none
+ * @param deploy null if no deploy by meshctl has changed the service
  * @param ingressSource true once its ports follow {@link IngressSource}; null before, as 0.8 stores
  *     them
  */
@@ -52,7 +53,8 @@ public record ServiceRecord(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> volumeHomes,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DeployMark deploy) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -255,6 +257,7 @@ public record ServiceRecord(
     public @Nullable Map<String, ImagePull> imagePulls = ServiceRecord.this.imagePulls;
     public @Nullable Map<Long, SlotMove> slotMoves = ServiceRecord.this.slotMoves;
     public @Nullable Boolean ingressSource = ServiceRecord.this.ingressSource;
+    public @Nullable DeployMark deploy = ServiceRecord.this.deploy;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -283,7 +286,8 @@ public record ServiceRecord(
           volumeHomes,
           imagePulls,
           slotMoves,
-          ingressSource);
+          ingressSource,
+          deploy);
     }
   }
 

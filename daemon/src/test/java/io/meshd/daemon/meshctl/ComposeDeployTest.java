@@ -422,6 +422,7 @@ class ComposeDeployTest extends ComposeOnSimulation {
   void laterStageMustBeStableAfterItWasSent() {
     String project = "{db: {}, web: {depends_on: {db: {condition: service_healthy}}}}";
     compose(project).orFail();
-    compose(project).assertTookSeconds(10, 13);
+    compose(project).assertTookSeconds(0, 0);
+    compose(project.replace("web: {", "web: {command: [v2], ")).assertTookSeconds(5, 7);
   }
 }

@@ -151,11 +151,12 @@ class EarlyPullsTest extends MeshctlOnSimulation {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"new", "newer"})
-  void secondFailedDeployAdvisesNoRollbackToTheFirst(String image) {
+  @CsvSource({"new, meshctl service rollback", "newer, deploy their spec again"})
+  void secondFailedDeployAdvisesARollbackOnlyIfItLeadsToTheRunningTasks(
+      String image, String advice) {
     givenStack(web("old", "pause"));
     imageIsOnlyOn();
     givenStack(web("new", "pause"));
-    deploy(web(image, "pause")).assertFails("deploy their spec again");
+    deploy(web(image, "pause")).assertFails(advice);
   }
 }

@@ -138,7 +138,9 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   /** Deploys the stack {@code s} from a file of {@link StackClient}. */
   MeshctlResult deploy(String file, String... flags) {
-    return run("stack deploy -c - " + String.join(" ", flags) + " s", new StackClient(file));
+    StackClient client = new StackClient(file);
+    client.daemon = "unix://" + socket;
+    return run("stack deploy -c - " + String.join(" ", flags) + " s", client);
   }
 
   /** Deploys a stack and lets a minute pass, as the setup of a test. */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The file is not a Compose file. It maps names to the API's service specs in YAML, with two
  * shorthands: {@code Script} is the tasks' {@link io.meshd.daemon.cluster.orchestrate.TaskScript},
  * and {@code Delay} and {@code Monitor} take seconds. With {@code RivalScript}, another client
- * deploys that script immediately afterwards.
+ * deploys that script meanwhile.
  *
  * <pre>web: {Script: run=2s exit=3, UpdateConfig: {FailureAction: rollback, Monitor: 10s}}</pre>
  */
@@ -32,6 +32,9 @@ final class StackClient extends DockerClient {
   private static final YAMLMapper YAML = new YAMLMapper();
 
   private final String file;
+
+  /** The daemon itself, for the rival. */
+  String daemon = "";
 
   StackClient(String file) {
     assertFalse(file.contains("services:"), "StackClient takes service specs, not a Compose file");
@@ -47,6 +50,9 @@ final class StackClient extends DockerClient {
     }
     ApiClient api = new ApiClient(host);
     String stack = arguments.getLast();
+    if (arguments.contains("--prune=true")) {
+      prune(api, stack);
+    }
     for (var service : assertDoesNotThrow(() -> YAML.readTree(file)).properties()) {
       String name = stack + "_" + service.getKey();
       ObjectNode spec = complete((ObjectNode) service.getValue(), stack).put("Name", name);
@@ -55,7 +61,7 @@ final class StackClient extends DockerClient {
         send(api, name, spec, Objects.requireNonNull(output));
         if (rival != null) {
           spec.set("Script", rival);
-          send(api, name, complete(spec, stack), _ -> {});
+          send(new ApiClient(daemon), name, complete(spec, stack), _ -> {});
         }
       } catch (Failure e) {
         Objects.requireNonNull(output).accept("failed to deploy service " + name + ": " + e.text());
@@ -63,6 +69,16 @@ final class StackClient extends DockerClient {
       }
     }
     return 0;
+  }
+
+  private void prune(ApiClient api, String stack) {
+    JsonNode wanted = assertDoesNotThrow(() -> YAML.readTree(file));
+    for (JsonNode service : api.getTree(Paths.SERVICES)) {
+      String name = service.at("/Spec/Name").asText();
+      if (name.startsWith(stack + "_") && !wanted.has(name.substring(stack.length() + 1))) {
+        api.call("DELETE", Paths.SERVICES + "/" + service.path("ID").asText(), null);
+      }
+    }
   }
 
   private static ObjectNode complete(ObjectNode spec, String stack) {

@@ -57,7 +57,8 @@ class StartOrderTest extends MeshctlOnSimulation {
           db: {Labels: {io.meshd.wait-for: web}}  | which in turn waits for s_web (a cycle)
           """)
   void deployNamesAServiceThatCannotBecomeReady(String other, String reason) {
-    deploy(WEB + other, "--timeout 3s").assertFails("waiting for service s_db, " + reason);
+    deploy(other, "--detach").orFail();
+    deploy(WEB, "--timeout 3s").assertFails("waiting for service s_db, " + reason);
   }
 
   @Test
@@ -125,7 +126,8 @@ class StartOrderTest extends MeshctlOnSimulation {
   @Test
   void doctorDoesNotAdviseToStartAnAwaitedJob() {
     String job = "run=30s, Mode: {ReplicatedJob: {}}";
-    givenStack(WEB.replace("v1", job) + db(job));
+    givenStack(db(job));
+    givenStack(WEB.replace("v1", job));
     assertEquals(
         List.of("correct that service or the label io.meshd.wait-for"),
         StartOrderFindings.of("host1", machine.state()).stream()

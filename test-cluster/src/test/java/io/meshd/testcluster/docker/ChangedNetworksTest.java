@@ -47,7 +47,7 @@ class ChangedNetworksTest {
           project.run("n1", "cat stack.yml | " + DEPLOY + stdin),
           0,
           both,
-          "Updating service edited_app");
+          "Service edited_app is unchanged");
     }
 
     project.sh(fix);

@@ -17,4 +17,5 @@ public record ComposeOptions(
     List<String> profiles,
     @Nullable String resolveImage,
     boolean withRegistryAuth,
-    boolean convert) {}
+    boolean convert,
+    boolean prune) {}

@@ -9,12 +9,16 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.stack.plan.DeployPlan;
+import io.meshd.cli.stack.plan.PlanCheck;
+import io.meshd.cli.stack.plan.StartCondition;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
@@ -29,15 +33,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #of} translates the project, checks it against the existing data, and lets the
  *       manager try all requests. It changes nothing.
  *   <li>{@link #withImages} pulls images, and plans again with what they declare.
- *   <li>{@link #prepare} creates what the services need.
- *   <li>The caller passes each service to {@link #send} when its {@link #dependencies} are ready,
- *       and {@link #stopFor} has finished.
- *   <li>{@link #finish} prunes. After a failure, the caller runs {@link #recover} instead.
+ *   <li>The caller carries it out as any {@link DeployPlan}.
  * </ol>
  *
  * <p>Each step starts from what the cluster has, so a repeated deploy resumes an interrupted one.
  */
-public final class ComposePlan {
+public final class ComposePlan implements DeployPlan {
   private final Session session;
   private final ComposeOptions options;
   private final PrintStream out;
@@ -59,6 +60,9 @@ public final class ComposePlan {
   private final ProjectImages images;
   private final ProjectNetworks networks;
   private final List<ProjectPayloads> payloads;
+
+  /** Null until the manager was asked. */
+  private @Nullable PlanCheck check;
 
   /** {@code earlier}: a plan of the same deploy, whose project and images this one keeps. */
   private ComposePlan(
@@ -260,23 +264,15 @@ public final class ComposePlan {
                   ? Paths.SERVICES + "/create"
                   : DryRuns.UPDATE_SERVICE,
               "services." + service.key,
-              service.changesMode() ? withOldMode(service) : service.spec));
+              service.changesMode()
+                  ? withOldMode(service)
+                  : new ServiceSender(stack, images).preview(service)));
     }
-    DryRuns.Answer[] responses =
-        stack
-            .api()
-            .post(Paths.DRY_RUN, new DryRuns.Request(null, null, calls), DryRuns.Answer[].class);
-    for (int i = 0; i < responses.length; i++) {
-      String subject = calls.get(i).id() + ": ";
-      String error = responses[i].error();
-      if (error != null) {
-        report.refuse(subject + error.replaceFirst("^rpc error: code = \\w+ desc = ", ""));
-      }
-      Stream.ofNullable(responses[i].warnings())
-          .flatMap(List::stream)
-          .filter(warning -> !warning.contains("CreateMountpoint")) // see BindSources
-          .forEach(warning -> report.warn(subject + warning));
-    }
+    check = new PlanCheck(stack.api(), calls);
+    check.errors().forEach(report::refuse);
+    check.warnings().stream()
+        .filter(warning -> !warning.contains("CreateMountpoint")) // see BindSources
+        .forEach(report::warn);
   }
 
   /** The manager can try the replacement of a service only as an update. */
@@ -304,10 +300,18 @@ public final class ComposePlan {
     return rest;
   }
 
-  public void printDryRun(boolean prune) {
-    networks.missing().keySet().forEach(name -> out.println("Would create network " + name));
-    inStartOrder().forEach(new PlanText(out)::describe);
-    if (prune) {
+  @Override
+  public void printDryRun() {
+    PlanCheck checked = Objects.requireNonNull(check);
+    checked.printOthers(out);
+    for (PlannedService service : inStartOrder()) {
+      if (service.deployed.isMissingNode() || service.changesMode()) {
+        new PlanText(out).describe(service);
+      } else {
+        checked.printUpdate(out, "services." + service.key, service.name, service.isJob());
+      }
+    }
+    if (options.prune()) {
       obsolete().keySet().forEach(name -> out.println("Would remove service " + name));
     }
     printTiesAndPorts();
@@ -321,6 +325,7 @@ public final class ComposePlan {
     services.values().forEach(text::ports);
   }
 
+  @Override
   public void prepare() {
     printTiesAndPorts();
     tied().forEach(binds::createMissing);
@@ -345,7 +350,7 @@ public final class ComposePlan {
     payloads.forEach(kind -> kind.store(out));
   }
 
-  /** For each service's name, the services for which it waits. */
+  @Override
   public Map<String, Map<String, StartCondition>> dependencies() {
     Map<String, Map<String, StartCondition>> awaited = new LinkedHashMap<>();
     for (PlannedService service : inStartOrder()) {
@@ -366,29 +371,30 @@ public final class ComposePlan {
         .orElseThrow();
   }
 
-  /** See {@link EarlyStops#stopFor}. */
+  @Override
   public List<String> stopFor(String name) {
     return stops.stopFor(named(name));
   }
 
-  /** See {@link EarlyStops#recover}. */
+  @Override
   public String recover(Set<String> failed) {
     return stops.recover(failed);
   }
 
-  /** Creates or updates a service, and returns a line that says so. */
-  public String send(String name) {
+  @Override
+  public String send(String name, String deploy) {
     PlannedService service = named(name);
     images.tag(service); // the new version may change the data, however this deploy ends
-    return new ServiceSender(stack, images).send(service);
+    return new ServiceSender(stack, images).send(service, deploy);
   }
 
-  public void finish(boolean prune) {
+  @Override
+  public void finish() {
     services.values().forEach(images::tag); // a task may have pulled what the deploy could not
     obsolete()
         .forEach(
             (name, service) -> {
-              if (prune) {
+              if (options.prune()) {
                 out.println("Removing service " + name);
                 stack
                     .api()

@@ -2,13 +2,11 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.NodeRole;
-import io.meshd.api.Nodes;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.stack.plan.NodeVersions;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,8 +22,6 @@ import java.util.stream.Collectors;
  * replace its task, with the data in its anonymous volumes.
  */
 final class LifeCycle {
-  /** The log format of the meshd that the managers and the project's node need. */
-  private static final int FORMAT = 17;
 
   /** The log format of the first meshd that knows {@link ComposeLabels#KEEP_VOLUMES}. */
   private static final int KEEPS_VOLUMES = 16;
@@ -42,10 +38,8 @@ final class LifeCycle {
         stack.nodes().values().stream()
             .filter(
                 one ->
-                    !knows(one, FORMAT)
-                        && (one.spec().is(NodeRole.MANAGER)
-                            || one.managerStatus() != null
-                            || one.id().equals(node.id())))
+                    !NodeVersions.isCurrent(one)
+                        && (NodeVersions.isManager(one) || one.id().equals(node.id())))
             .map(one -> one.description().hostname())
             .sorted()
             .toList();
@@ -55,12 +49,6 @@ final class LifeCycle {
               .formatted(String.join(", ", tooOld)));
       report.throwErrors();
     }
-  }
-
-  private static boolean knows(Nodes.Node node, int wanted) {
-    Map<String, String> labels = node.description().engine().labels();
-    String format = labels == null ? "" : labels.getOrDefault("meshd.log-format", "");
-    return format.matches("\\d{1,6}") && Integer.parseInt(format) >= wanted;
   }
 
   /** For a deploy without {@code --convert}. */
@@ -144,7 +132,7 @@ final class LifeCycle {
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));
     service.mayKeepVolumes =
-        stack.nodes().values().stream().allMatch(one -> knows(one, KEEPS_VOLUMES));
+        stack.nodes().values().stream().allMatch(one -> NodeVersions.knows(one, KEEPS_VOLUMES));
     if (service.isPlain()
         || old.path("Labels").has(ComposeLabels.KEEP_VOLUMES)
         || (service.mayKeepVolumes && (unknown || service.deployed.isMissingNode()))) {

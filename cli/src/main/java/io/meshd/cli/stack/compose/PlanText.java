@@ -18,9 +18,7 @@ import java.util.stream.Stream;
 record PlanText(PrintStream out) {
   void describe(PlannedService service) {
     out.println(
-        (service.deployed.isMissingNode()
-                ? "Would create service "
-                : service.changesMode() ? "Would replace service " : "Would update service ")
+        (service.deployed.isMissingNode() ? "Would create service " : "Would replace service ")
             + service.name);
     JsonNode count =
         service.spec.path("Mode").findPath(service.isJob() ? "TotalCompletions" : "Replicas");

@@ -9,6 +9,7 @@ import io.meshd.api.SourceKind;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.stack.plan.StartCondition;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

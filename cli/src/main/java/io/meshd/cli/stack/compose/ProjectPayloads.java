@@ -9,6 +9,7 @@ import io.meshd.api.settings.LabelKeys;
 import io.meshd.cli.grammar.FileErrors;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.stack.plan.PlanCheck;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -204,18 +205,9 @@ final class ProjectPayloads {
     }
   }
 
-  /** The dry run's calls for the new ones, without their content. */
   Stream<DryRuns.Call> dryRun() {
     return specs.entrySet().stream()
-        .filter(one -> find(one.getKey()).isMissingNode())
-        .map(
-            one -> {
-              ObjectNode body = one.getValue().deepCopy();
-              body.put(
-                  DryRuns.DATA_SIZE,
-                  Base64.getDecoder().decode(body.remove("Data").asText()).length);
-              return new DryRuns.Call(path() + "/create", noun + " " + one.getKey(), body);
-            });
+        .map(one -> PlanCheck.storing(path(), one.getValue(), !find(one.getKey()).isMissingNode()));
   }
 
   /** Running services keep the old content until they are updated. */

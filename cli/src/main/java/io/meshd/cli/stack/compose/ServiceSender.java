@@ -12,6 +12,7 @@ import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.VersionedChange;
+import io.meshd.cli.stack.plan.DeployPlan;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -72,10 +73,10 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
   }
 
   /** Returns a line that says what was done. It can be repeated after an error. */
-  String send(PlannedService service) {
+  String send(PlannedService service, String deploy) {
     JsonNode now = ExistingStack.servicesOf(stack.api(), stack.name()).get(service.name);
     if (now == null) {
-      post(Paths.SERVICES + "/create", service);
+      post(DeployPlan.inDeploy(Paths.SERVICES + "/create", deploy), service);
       return "Creating service " + service.name;
     }
     if (service.isPlain() && !service.isJob() && service.isConverted()) {
@@ -89,15 +90,29 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
       // Any update would stop the migration that an interrupted deploy has started.
       return "Waiting for the running job " + service.name;
     }
+    complete(service, now, service.spec);
+    post(DeployPlan.inDeploy(ExistingStack.updatePath(Paths.SERVICES, now), deploy), service);
+    return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+  }
+
+  /** The spec that {@link #send} would send now. */
+  JsonNode preview(PlannedService service) {
+    ObjectNode spec = service.spec.deepCopy();
+    if (!service.deployed.isMissingNode()) {
+      complete(service, service.deployed, spec);
+    }
+    return spec;
+  }
+
+  /** Adds to the spec what depends on the service as it runs. */
+  private void complete(PlannedService service, JsonNode now, ObjectNode spec) {
     // Like `docker compose up`, a deploy starts what has stopped.
     boolean restart = !stack.hasLiveTask(now) || restartsWithDependency(service);
     if (service.mayKeepVolumes && (restart || (!service.isConverted() && differs(service, now)))) {
-      service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
+      spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.KEEP_VOLUMES, "true");
     }
-    service.task.put(
-        "ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
-    post(ExistingStack.updatePath(Paths.SERVICES, now), service);
-    return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+    spec.withObject("/TaskTemplate")
+        .put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
   }
 
   /** Whether the deploy gives a deployed service other containers. */

@@ -86,7 +86,7 @@ public record HttpAnswer(int status, Map<String, String> headers, InputStream bo
   }
 
   /** Reads a line and removes its CRLF. */
-  static String readLine(InputStream in) throws IOException {
+  public static String readLine(InputStream in) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream(80);
     while (true) {
       int c = in.read();

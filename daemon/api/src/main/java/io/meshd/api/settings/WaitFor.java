@@ -6,6 +6,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that must have a healthy task before a service starts or is updated. The label has
@@ -33,18 +36,36 @@ public final class WaitFor {
     return items;
   }
 
+  /**
+   * A label's value without the items that mean these services, by their full names in lower case.
+   */
+  public static String without(String value, String stack, Set<String> services) {
+    return parse(value).stream()
+        .filter(item -> !services.contains(fullName(item, stack)))
+        .collect(Collectors.joining(", "));
+  }
+
+  private static String fullName(String item, @Nullable String stack) {
+    if (item.startsWith(ANY_STACK)) {
+      return item.substring(ANY_STACK.length());
+    }
+    return stack == null ? item : stack.toLowerCase(Locale.ROOT) + "_" + item;
+  }
+
   /** The full names in lower case; empty without a valid label. */
   public static List<String> of(Services.ServiceSpec service) {
-    Map<String, String> labels = Objects.requireNonNullElse(service.labels(), Map.of());
+    return of(Objects.requireNonNullElse(service.labels(), Map.of()));
+  }
+
+  /** The same for a service's labels. */
+  public static List<String> of(Map<String, String> labels) {
     String stack = labels.get(SpecOutline.STACK_LABEL);
-    String prefix = stack == null ? "" : stack.toLowerCase(Locale.ROOT) + "_";
+
     try {
       return labels.entrySet().stream()
           .filter(label -> LabelKeys.is(label.getKey(), KEY) && label.getValue() != null)
           .flatMap(label -> parse(label.getValue()).stream())
-          .map(
-              item ->
-                  item.startsWith(ANY_STACK) ? item.substring(ANY_STACK.length()) : prefix + item)
+          .map(item -> fullName(item, stack))
           .distinct()
           .toList();
     } catch (IllegalArgumentException _) {

@@ -69,6 +69,7 @@ public final class AuditLog {
     add(line, "name", change.name());
     add(line, "id", change.id());
     add(line, "service", change.service());
+    add(line, "image", settings.image());
     add(line, "changed", settings.changed());
     add(line, "removed", settings.removed());
     add(line, "reason", reason);

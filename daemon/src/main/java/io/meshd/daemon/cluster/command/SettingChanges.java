@@ -27,8 +27,13 @@ import java.util.stream.Stream;
  * <p>Each list has the keys of the labels without their prefix, separated by spaces, and no values.
  *
  * @param changed settings that are new or have another value
+ * @param image a service's new image; empty if it is the same
  */
-public record SettingChanges(String changed, String removed) {
+public record SettingChanges(String changed, String removed, String image) {
+  SettingChanges(String changed, String removed) {
+    this(changed, removed, "");
+  }
+
   static final SettingChanges NONE = new SettingChanges("", "");
 
   /** Longer lists end with the number of omitted keys, so that an audit line's field holds them. */
@@ -59,7 +64,12 @@ public record SettingChanges(String changed, String removed) {
     Map<String, String> now = values(after);
     return new SettingChanges(
         list(now.keySet().stream().filter(key -> !Objects.equals(now.get(key), old.get(key)))),
-        list(old.keySet().stream().filter(key -> !now.containsKey(key))));
+        list(old.keySet().stream().filter(key -> !now.containsKey(key))),
+        image(after).equals(image(before)) ? "" : image(after));
+  }
+
+  private static String image(Services.ServiceSpec spec) {
+    return Objects.requireNonNullElse(spec.taskTemplate().containerSpec().image(), "");
   }
 
   private static Map<String, String> values(Services.ServiceSpec spec) {

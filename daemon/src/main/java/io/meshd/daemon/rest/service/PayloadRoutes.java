@@ -214,8 +214,28 @@ final class PayloadRoutes {
   private void update(Exchange exchange, Proposer proposer) {
     long version = ClusterAccess.version(exchange, kind.noun());
     Secrets.Spec spec = read(exchange);
+    update(
+        exchange,
+        proposer,
+        spec,
+        Lookup.payload(proposer.state(), kind, exchange.param("id")),
+        version);
+  }
+
+  /** Updates the newest version of the object that the body names. */
+  void updateByName(Exchange exchange, Proposer proposer) {
+    Secrets.Spec spec = read(exchange);
+    PayloadRecord payload = Lookup.payload(proposer.state(), kind, String.valueOf(spec.name()));
+    update(exchange, proposer, spec, payload, payload.version());
+  }
+
+  private void update(
+      Exchange exchange,
+      Proposer proposer,
+      Secrets.Spec spec,
+      PayloadRecord payload,
+      long version) {
     ClusterState state = proposer.state();
-    PayloadRecord payload = Lookup.payload(state, kind, exchange.param("id"));
     boolean sameContent =
         spec.data() == null
             || MessageDigest.isEqual(decoded(spec), state.payloads().content(payload));

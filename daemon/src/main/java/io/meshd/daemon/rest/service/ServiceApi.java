@@ -60,6 +60,16 @@ public final class ServiceApi {
         ::updateByName;
   }
 
+  /** The handler that updates a secret or a config in a dry run. */
+  public ClusterAccess.OnLeader updatePayload(Ids ids, PayloadKind kind) {
+    return new PayloadRoutes(cluster, ids, kind)::updateByName;
+  }
+
+  /** The handler that removes a service in a dry run. */
+  public ClusterAccess.OnLeader removeService(Ids ids) {
+    return new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers)::removeByName;
+  }
+
   /** Makes the response of {@code GET /services}. */
   public BiFunction<Exchange, Proposer, List<?>> listServices(Ids ids) {
     return new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers)::list;

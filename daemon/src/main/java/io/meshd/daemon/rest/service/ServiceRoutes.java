@@ -17,6 +17,7 @@ import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.SpecVersions;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
@@ -133,6 +134,7 @@ final class ServiceRoutes {
                         problems,
                         Instant.parse(cluster.now()))
                     : ServiceView.of(service, false, state, problems, Instant.parse(cluster.now())))
+        .map(view -> withTime(view, exchange))
         .toList();
   }
 
@@ -155,12 +157,30 @@ final class ServiceRoutes {
     ServiceRecord service = Lookup.service(state, exchange.param("id"));
     exchange.respond(
         200,
-        ServiceView.of(
-            service,
-            exchange.flag("insertDefaults"),
-            state,
-            cluster.control().schedulingProblems(),
-            Instant.parse(cluster.now())));
+        withTime(
+            ServiceView.of(
+                service,
+                exchange.flag("insertDefaults"),
+                state,
+                cluster.control().schedulingProblems(),
+                Instant.parse(cluster.now())),
+            exchange));
+  }
+
+  private Services.Service withTime(Services.Service view, Exchange exchange) {
+    return exchange.flag("time") ? ServiceView.withTime(view, cluster.now()) : view;
+  }
+
+  /**
+   * The ID of the deploy that the call is part of; null for none, or if a manager cannot store it.
+   */
+  private static @Nullable String deploy(Exchange exchange, ClusterState state) {
+    String id = exchange.query("deploy");
+    if (id != null && !id.matches("[a-z0-9-]{1,64}")) {
+      throw new ApiException(
+          400, "invalid deploy ID: use up to 64 lower-case letters, digits and hyphens");
+    }
+    return CommandFormat.agreed(state) < CommandFormat.DEPLOY_IDS ? null : id;
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {
@@ -177,8 +197,10 @@ final class ServiceRoutes {
     survey.refuseTaken(spec, List.of(), proposer.state());
     RegistryAuth auth = RegistryAuthHeader.of(exchange);
     String id = ids.next();
+    String deploy = deploy(exchange, proposer.state());
     Function<Services.ServiceSpec, Command> command =
-        one -> new Command.CreateService(cluster.now(), id, one, forImage(spec, auth), homes);
+        one ->
+            new Command.CreateService(cluster.now(), id, one, forImage(spec, auth), homes, deploy);
     try {
       ClusterAccess.propose(proposer, command.apply(spec));
     } catch (ApiException e) {
@@ -261,6 +283,7 @@ final class ServiceRoutes {
     }
     survey.refuseTaken(spec, service.ports(), proposer.state());
     String rolledBack = why;
+    String deploy = why == null ? deploy(exchange, proposer.state()) : null;
     RegistryAuth credentials = auth;
     try {
       versions.propose(
@@ -270,7 +293,7 @@ final class ServiceRoutes {
           state -> Lookup.service(state, service.id()).version(),
           newest ->
               new Command.UpdateService(
-                  cluster.now(), service.id(), newest, spec, rolledBack, credentials));
+                  cluster.now(), service.id(), newest, spec, rolledBack, credentials, deploy));
     } catch (ApiException e) {
       ClusterState state = proposer.state();
       long newest = state.services().getOrDefault(service.id(), service).version();
@@ -346,7 +369,16 @@ final class ServiceRoutes {
   }
 
   private void remove(Exchange exchange, Proposer proposer) {
-    ServiceRecord service = Lookup.service(proposer.state(), exchange.param("id"));
+    remove(exchange, proposer, exchange.param("id"));
+  }
+
+  /** Removes the service that the body names. */
+  void removeByName(Exchange exchange, Proposer proposer) {
+    remove(exchange, proposer, exchange.json(JsonNode.class).path("Name").asText());
+  }
+
+  private void remove(Exchange exchange, Proposer proposer, String reference) {
+    ServiceRecord service = Lookup.service(proposer.state(), reference);
     ClusterAccess.propose(proposer, new Command.RemoveService(cluster.now(), service.id()));
     exchange.respond(200, null);
   }

@@ -4,6 +4,7 @@ import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -51,6 +52,7 @@ final class ServiceView {
       Instant now) {
     Services.ServiceSpec spec = completed(service.spec());
     Services.ServiceSpec previous = service.rollbackSpec();
+    DeployMark mark = service.deploy();
     return new Services.Service(
         service.id(),
         new Services.Version(service.version()),
@@ -67,7 +69,28 @@ final class ServiceView {
         status,
         service.jobStatus(),
         problems.getOrDefault(service.id(), problems.get("")),
-        LocalVolumes.describe(state, service, now));
+        LocalVolumes.describe(state, service, now),
+        mark == null ? null : new Services.Deploy(mark.id(), mark.version(), mark.current()),
+        null);
+  }
+
+  /** The view with the leader's clock, by which a client tells the age of tasks. */
+  static Services.Service withTime(Services.Service view, String now) {
+    return new Services.Service(
+        view.id(),
+        view.version(),
+        view.createdAt(),
+        view.updatedAt(),
+        view.spec(),
+        view.previousSpec(),
+        view.endpoint(),
+        view.updateStatus(),
+        view.serviceStatus(),
+        view.jobStatus(),
+        view.schedulingError(),
+        view.localVolumes(),
+        view.deploy(),
+        now);
   }
 
   /** The virtual IPs on networks with IPv6, or null. Docker's clients expect one per network. */

@@ -303,15 +303,26 @@ public sealed interface Command {
 
   /**
    * {@code registryAuth}: credentials that pull the image, or null. {@code homes}: where the slots
-   * of an imported service have their data, or null.
+   * of an imported service have their data, or null. {@code deploy}: the ID of the deploy that
+   * sends it, or null.
    */
   record CreateService(
       String at,
       String id,
       Services.ServiceSpec spec,
       @Nullable RegistryAuth registryAuth,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> homes)
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> homes,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy)
       implements Command {
+
+    public CreateService(
+        String at,
+        String id,
+        Services.ServiceSpec spec,
+        @Nullable RegistryAuth registryAuth,
+        @Nullable Map<Long, VolumeHome> homes) {
+      this(at, id, spec, registryAuth, homes, null);
+    }
 
     public CreateService(
         String at, String id, Services.ServiceSpec spec, @Nullable RegistryAuth registryAuth) {
@@ -331,7 +342,8 @@ public sealed interface Command {
     @Override
     public int format() {
       return Math.max(
-          SpecGate.formatOf(spec), homes == null ? CommandFormat.FIRST : CommandFormat.HELD_SLOTS);
+          SpecGate.formatOf(spec),
+          homes == null && deploy == null ? CommandFormat.FIRST : CommandFormat.HELD_SLOTS);
     }
   }
 
@@ -339,7 +351,8 @@ public sealed interface Command {
    * {@code version}: the service's version that the change is based on, or rejected. {@code
    * rollback}: the reason for a rollback, where {@code spec} is the previous spec; null for any
    * other change. {@code registryAuth}: new credentials, or null to keep the current ones or, in a
-   * rollback, to restore the previous ones.
+   * rollback, to restore the previous ones. {@code deploy}: the ID of the deploy that sends it, or
+   * null.
    */
   record UpdateService(
       String at,
@@ -347,8 +360,20 @@ public sealed interface Command {
       long version,
       Services.ServiceSpec spec,
       @Nullable String rollback,
-      @Nullable RegistryAuth registryAuth)
+      @Nullable RegistryAuth registryAuth,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy)
       implements Command {
+
+    /** An update that is part of no deploy. */
+    public UpdateService(
+        String at,
+        String service,
+        long version,
+        Services.ServiceSpec spec,
+        @Nullable String rollback,
+        @Nullable RegistryAuth registryAuth) {
+      this(at, service, version, spec, rollback, registryAuth, null);
+    }
 
     /** False for the leader's rollback of a failed update. */
     public boolean byUser() {
@@ -367,7 +392,8 @@ public sealed interface Command {
 
     @Override
     public int format() {
-      return SpecGate.formatOf(spec);
+      return Math.max(
+          SpecGate.formatOf(spec), deploy == null ? CommandFormat.FIRST : CommandFormat.DEPLOY_IDS);
     }
 
     @Override

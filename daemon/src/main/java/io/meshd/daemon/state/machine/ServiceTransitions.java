@@ -3,8 +3,8 @@ package io.meshd.daemon.state.machine;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
-import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -70,7 +70,10 @@ final class ServiceTransitions {
             command.homes() == null ? null : Map.copyOf(command.homes()),
             null,
             null,
-            SourceChanges.ingressSource(draft, spec)));
+            SourceChanges.ingressSource(draft, spec),
+            command.deploy() == null
+                ? null
+                : new DeployMark(command.deploy(), draft.version(), true)));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
   }
@@ -120,11 +123,12 @@ final class ServiceTransitions {
       edit.jobStatus = jobStatus(draft, iteration + 1);
     }
     edit.registryAuth = storedAuth(spec, registryAuth(command, old));
-    setPrevious(draft, old, edit);
+    PreviousSpec.update(draft, old, edit, command.deploy());
     if (edit.ingressSource == null && command.byUser()) {
       edit.ingressSource = SourceChanges.ingressSource(draft, spec);
     }
-    ServiceRecord updated = edit.build(draft);
+    boolean untouched = command.deploy() != null && edit.build().equals(old);
+    ServiceRecord updated = untouched ? old : edit.build(draft);
     put(draft, updated);
     SourceChanges.onUpdate(draft, old, updated);
     updateTaskAuths(draft, old.id(), edit.registryAuth);
@@ -133,20 +137,6 @@ final class ServiceTransitions {
             && (command.rollback() != null || publishesOnSameNetwork(draft, spec, old));
     allocateNodeAddresses(draft, spec, wasPublished);
     return old.id();
-  }
-
-  /** A stop for a migration, and its end, are no versions to which a rollback could return. */
-  private static void setPrevious(Draft draft, ServiceRecord old, ServiceRecord.Edit edit) {
-    Services.ServiceSpec previous = old.spec();
-    if (draft.means(CommandFormat.COMPOSE_ORDER)) {
-      previous = ComposeLabels.withoutStop(old.spec());
-      if (!edit.spec.equals(old.spec()) && ComposeLabels.withoutStop(edit.spec).equals(previous)) {
-        return;
-      }
-    }
-    edit.previousSpec = previous;
-    edit.previousSpecVersion = old.specVersion();
-    edit.previousRegistryAuth = old.registryAuth();
   }
 
   /** Begins a run of a job. As in Swarm every update does, whatever it changes. */

@@ -314,6 +314,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     put(service);
   }

@@ -1,7 +1,7 @@
-package io.meshd.cli.stack.compose;
+package io.meshd.cli.stack.plan;
 
 /**
- * What a service needs of one in its {@code depends_on}.
+ * What a service needs of one that it waits for.
  *
  * @param required whether it is held back if that service fails
  * @param onlyStart whether that service's health does not matter

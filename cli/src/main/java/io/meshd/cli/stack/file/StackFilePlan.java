@@ -1,0 +1,224 @@
+package io.meshd.cli.stack.file;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.DryRuns;
+import io.meshd.api.Json;
+import io.meshd.api.Paths;
+import io.meshd.cli.command.Session;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.FilterSpec;
+import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.stack.plan.DeployPlan;
+import io.meshd.cli.stack.plan.NodeVersions;
+import io.meshd.cli.stack.plan.PlanCheck;
+import io.meshd.cli.stack.plan.StartCondition;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deploy of a stack file. Docker's stack client runs against a {@link RecordingSocket}, and its
+ * requests are sent later as it has made them, so the specs are those of {@code docker stack
+ * deploy}.
+ */
+public final class StackFilePlan implements DeployPlan {
+  private final Session session;
+  private final ApiClient api;
+  private final PrintStream out;
+
+  /** The IDs and names of the services that are pruned. */
+  private final Map<String, String> removed = new LinkedHashMap<>();
+
+  /** The requests for networks, secrets and configs. */
+  private final List<ClientRequest> others = new ArrayList<>();
+
+  private final Map<String, ClientRequest> services = new TreeMap<>();
+  private final Map<String, Map<String, StartCondition>> dependencies;
+
+  /** Null if some managers are too old to check a whole deploy. */
+  private final @Nullable PlanCheck check;
+
+  private StackFilePlan(Session session, String stack, List<ClientRequest> writes) {
+    this.session = session;
+    out = session.out();
+    api = writes.isEmpty() ? session.api() : writes.getLast().sender(session.api());
+    for (ClientRequest write : writes) {
+      if (write.method().equals("DELETE")) {
+        JsonNode service = session.api().getTree(write.path());
+        removed.put(service.path("ID").asText(), service.at("/Spec/Name").asText());
+      } else if (write.collection().equals(Paths.SERVICES)) {
+        services.put(write.name(), write);
+      } else {
+        others.add(write);
+      }
+    }
+    dependencies = new AwaitedJobs(services.values(), stack).dependencies();
+    check =
+        NodeVersions.olderManagers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
+    if (check != null && !check.errors().isEmpty()) {
+      throw new Failure(
+          "the stack cannot be deployed, and nothing was changed:\n  "
+              + String.join("\n  ", check.errors()));
+    }
+  }
+
+  /**
+   * Runs the client, and lets the manager check its requests.
+   *
+   * @param client runs {@code docker stack deploy} against a host, and returns whether it succeeded
+   * @return empty if the client has failed, and has said why
+   */
+  public static Optional<StackFilePlan> read(
+      Session session, String stack, Predicate<String> client) {
+    try (RecordingSocket socket = new RecordingSocket(session.api())) {
+      return client.test(socket.host())
+          ? Optional.of(new StackFilePlan(session, stack, socket.writes()))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new Failure(
+          "cannot open a socket for the docker client in the temporary directory: " + e);
+    }
+  }
+
+  private List<DryRuns.Call> calls() {
+    List<DryRuns.Call> calls = new ArrayList<>();
+    removed.forEach(
+        (id, name) ->
+            calls.add(
+                new DryRuns.Call(
+                    DryRuns.REMOVE_SERVICE,
+                    "service " + name,
+                    Json.MAPPER.createObjectNode().put("Name", id))));
+    for (ClientRequest write : others) {
+      calls.add(
+          write.collection().equals(Paths.NETWORKS)
+              ? new DryRuns.Call(write.path(), subject(write), write.body())
+              : PlanCheck.storing(write.collection(), write.body(), !write.creates()));
+    }
+    services
+        .values()
+        .forEach(
+            write ->
+                calls.add(
+                    new DryRuns.Call(
+                        write.creates() ? write.path() : DryRuns.UPDATE_SERVICE,
+                        subject(write),
+                        write.body())));
+    return calls;
+  }
+
+  /** Such as "network shop_front". */
+  private static String subject(ClientRequest write) {
+    return write.collection().substring(1, write.collection().length() - 1) + " " + write.name();
+  }
+
+  @Override
+  public void printDryRun() {
+    PlanCheck checked = Objects.requireNonNull(check);
+    checked.warnings().forEach(warning -> session.err().println("WARNING: " + warning));
+    removed.values().forEach(name -> out.println("Would remove service " + name));
+    checked.printOthers(out);
+    dependencies.forEach(
+        (name, targets) -> {
+          ClientRequest write = Objects.requireNonNull(services.get(name));
+          if (write.creates()) {
+            out.println("Would create service " + name);
+          } else {
+            checked.printUpdate(out, subject(write), name, AwaitedJobs.isJob(write));
+          }
+          if (!targets.isEmpty()) {
+            out.println("  after " + String.join(", ", targets.keySet()));
+          }
+        });
+    out.println("Nothing was changed");
+  }
+
+  /** Prunes first, as Docker does: a new service may need the ports of a removed one. */
+  @Override
+  public void prepare() {
+    removed.forEach(
+        (id, name) -> {
+          out.println("Removing service " + name);
+          api.call("DELETE", Paths.SERVICES + "/" + id, null);
+        });
+    for (ClientRequest write : others) {
+      if (write.creates()) {
+        out.println("Creating " + subject(write));
+      }
+      try {
+        api.call("POST", write.target(), write.body());
+      } catch (Failure e) {
+        throw new Failure("failed to store " + subject(write) + ": " + e.text());
+      }
+    }
+    resolve(Paths.SECRETS, "Secret");
+    resolve(Paths.CONFIGS, "Config");
+  }
+
+  /** Gives the services the IDs that the stack's secrets or configs have now. */
+  private void resolve(String collection, String field) {
+    List<FilterSpec> names =
+        others.stream()
+            .filter(write -> write.collection().equals(collection))
+            .map(write -> new FilterSpec("names", write.name()))
+            .toList();
+    if (names.isEmpty()) {
+      return;
+    }
+    Map<String, String> ids = new HashMap<>();
+    api.list(collection, names, JsonNode[].class)
+        .forEach(one -> ids.put(one.at("/Spec/Name").asText(), one.path("ID").asText()));
+    for (ClientRequest service : services.values()) {
+      for (JsonNode reference : service.body().at("/TaskTemplate/ContainerSpec/" + field + "s")) {
+        String id = ids.get(reference.path(field + "Name").asText());
+        if (id != null) {
+          ((ObjectNode) reference).put(field + "ID", id);
+        }
+      }
+    }
+  }
+
+  @Override
+  public Map<String, Map<String, StartCondition>> dependencies() {
+    return dependencies;
+  }
+
+  @Override
+  public String send(String name, String deploy) {
+    ClientRequest write = Objects.requireNonNull(services.get(name));
+    // The client's version may be old by now, and an attempt whose response was lost may have
+    // worked.
+    JsonNode now = session.api().find(Paths.SERVICES, name, "");
+    if (now == null
+        || !now.at("/Spec/Name").asText().equals(name)
+        || (write.creates() && !now.at("/Deploy/ID").asText().equals(deploy))) {
+      var _ =
+          api.post(
+              DeployPlan.inDeploy(Paths.SERVICES + "/create", deploy),
+              write.login(),
+              write.body(),
+              JsonNode.class);
+      return "Creating service " + name;
+    }
+    String id = now.path("ID").asText();
+    write
+        .body()
+        .withObject("/TaskTemplate")
+        .put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong());
+    String path = "%s/%s/update?version=%s".formatted(Paths.SERVICES, id, now.at("/Version/Index"));
+    api.post(DeployPlan.inDeploy(path, deploy), write.login(), write.body(), JsonNode.class)
+        .path("Warnings")
+        .forEach(warning -> session.err().println(warning.asText()));
+    return "Updating service %s (id: %s)".formatted(name, id);
+  }
+}

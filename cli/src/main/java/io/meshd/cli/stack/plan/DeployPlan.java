@@ -1,0 +1,48 @@
+package io.meshd.cli.stack.plan;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A deploy that the manager has checked as a whole, and that has changed nothing yet. The caller
+ * runs {@link #prepare}, and passes each service to {@link #send} when its {@link #dependencies}
+ * are ready and {@link #stopFor} has finished. {@link #finish} ends a success, and {@link #recover}
+ * a failure.
+ */
+public interface DeployPlan {
+  void printDryRun();
+
+  /** Creates what the services need. */
+  void prepare();
+
+  /**
+   * For each service's name, the services for which it waits; in an order in which they can start.
+   */
+  Map<String, Map<String, StartCondition>> dependencies();
+
+  /** Stops what must not run beside the service, and returns the names of those that still do. */
+  default List<String> stopFor(String name) {
+    return List.of();
+  }
+
+  /**
+   * Creates or updates a service, and returns a line that says so. It can be repeated after an
+   * error.
+   *
+   * @param deploy the ID by which a rollback finds the changes of this deploy
+   */
+  String send(String name, String deploy);
+
+  /** Returns lines for the error, each after a line feed. */
+  default String recover(Set<String> failed) {
+    return "";
+  }
+
+  default void finish() {}
+
+  /** The path of a call that creates or updates a service, with the deploy's ID. */
+  static String inDeploy(String path, String deploy) {
+    return path + (path.contains("?") ? "&" : "?") + "deploy=" + deploy;
+  }
+}
