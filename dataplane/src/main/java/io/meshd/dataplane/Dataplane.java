@@ -80,11 +80,11 @@ public interface Dataplane extends AutoCloseable {
 
   /**
    * Counters by name: those of {@code DropReason}, of traffic and of the load balancer, and {@code
-   * path.mtu.ADDRESS} and {@code path.gso_broken.ADDRESS} for each of {@link #paths}. All grow
-   * monotonically from the start, except {@code flows.active}, {@code flows.room} and those of the
-   * paths. A protected group has {@code policy.denied.NETWORK.GROUP.PROTECTEDBY} and {@code
-   * policy.audited.NETWORK.GROUP.PROTECTEDBY} from the first such frame on, for as long as it is
-   * protected.
+   * path.mtu.ADDRESS}, {@code path.gso_broken.ADDRESS} and {@code path.lost_ports.ADDRESS} for each
+   * of {@link #paths}. All grow monotonically from the start, except {@code flows.active}, {@code
+   * flows.room} and those of the paths. A protected group has {@code
+   * policy.denied.NETWORK.GROUP.PROTECTEDBY} and {@code policy.audited.NETWORK.GROUP.PROTECTEDBY}
+   * from the first such frame on, for as long as it is protected.
    */
   Map<String, Long> counters();
 
@@ -93,6 +93,9 @@ public interface Dataplane extends AutoCloseable {
 
   /** The MTU and quality of the path to each VTEP in the tables. */
   List<PathMtu> paths();
+
+  /** The other results for the path to a VTEP; null if that is not in the tables. */
+  @Nullable PathProbes pathProbes(IpAddress vtep);
 
   /**
    * Returns the VTEPs that have left so many probes in a row unanswered. While this is called every
@@ -120,7 +123,8 @@ public interface Dataplane extends AutoCloseable {
   /**
    * Probes every path now: whether it still carries its MTU, and whether it carries more. A path
    * that carries its MTU is {@link PathMtu#confirmed} after a round trip. A smaller MTU shows after
-   * 2 s at the earliest. A path that answers nothing keeps its MTU.
+   * 2 s at the earliest. A path that answers nothing keeps its MTU. Its source ports and batches
+   * are checked too, even if it is idle.
    */
   void confirmPaths();
 

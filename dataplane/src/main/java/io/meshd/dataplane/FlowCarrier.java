@@ -18,6 +18,7 @@ public enum FlowCarrier {
   MAP_FULL("by meshd, because a map of the eBPF fast path is full"),
   IPSEC("by meshd, because an IPsec policy covers the traffic between nodes"),
   CORRUPT("by meshd, because packets of the eBPF fast path do not arrive intact at the other node"),
+  LOSES_PORTS("by meshd, because the path to the other node loses some UDP source ports"),
   UNPROBED("by meshd, until a probe of the eBPF fast path has arrived intact at the other node"),
   ROUTER("by meshd, because one end of the flow routes for other subnets"),
   OLD_INTERFACE(

@@ -3,9 +3,9 @@ package io.meshd.dataplane;
 import java.time.Duration;
 
 /**
- * How often the MTU of paths to other VTEPs is probed. A known path costs one datagram and one
- * batch each {@code confirmEvery}, and a search, usually of two to ten datagrams, each {@code
- * raiseEvery}.
+ * How often the MTU of paths to other VTEPs is probed. A known path costs one datagram each {@code
+ * confirmEvery}, and with traffic also one batch, and a search, usually of two to ten datagrams,
+ * each {@code raiseEvery}.
  *
  * @param answerWithin time to wait for an answer; at least a second, and longer on a path that is
  *     measured to be slower (RFC 8899 section 5.1.1, PROBE_TIMER)

@@ -130,8 +130,14 @@ class LostBatchesTest {
             + " udp dport 4789 %s; }; }".formatted(rule));
   }
 
+  /** Only a path with traffic is probed. */
   private void awaitBroken(long value) {
-    await().until(() -> a.counter("path.gso_broken." + b.vtep) == value);
+    await()
+        .until(
+            () -> {
+              TestNode.sendDatagram(taskA, TASK_B);
+              return a.counter("path.gso_broken." + b.vtep) == value;
+            });
   }
 
   /** Transfers data from a to b, and returns whether that took batches. */

@@ -10,6 +10,9 @@ import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -127,6 +130,13 @@ final class TestNode implements AutoCloseable {
   static Address addressOf(String ip) {
     Ipv4Address address = Ipv4Address.parse(ip);
     return new Address(address, mac(address));
+  }
+
+  /** Sends a datagram from a task to the discard port, so that the path has traffic. */
+  static void sendDatagram(String task, String to) throws Exception {
+    try (DatagramSocket socket = Netns.call(TestNamespaces.path(task), DatagramSocket::new)) {
+      socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(to, 9)));
+    }
   }
 
   /** Gives the node a NAT rule, as every real node has for its tasks' egress. */

@@ -21,6 +21,7 @@ public enum FindingCode implements ApiEnum {
   DATA_PORT_EPHEMERAL("A UDP socket of a task can get the data path port, and then has no egress"),
   PATH_MTU_LOW("The path MTU to a node is less than a network needs"),
   UDP_OFFLOAD_BROKEN("Batches of UDP datagrams (GSO) do not reach a node intact"),
+  SOURCE_PORTS_LOST("The path to a node loses the datagrams of some UDP source ports"),
   PACKET_LOSS("Some packets to another node are lost"),
   LINK_SLOW("The link to another node has a long round trip or little capacity"),
   LARGE_PACKETS_LOST("Small responses from another node arrive, but large ones do not"),

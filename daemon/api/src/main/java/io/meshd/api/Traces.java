@@ -250,6 +250,7 @@ public final class Traces {
    * @param pathAnswers whether the VTEP answers probes on VXLAN's port; null without a VTEP, or
    *     from nodes of earlier versions
    * @param pathLoss share of the last 64 probes that were lost, 0 to 1; null when unknown
+   * @param pathLostPorts the UDP source ports that the path loses; null if none is known
    * @param answered counter's name, when the switch itself answered the packet
    * @param dropped counter's name, when the packet was dropped
    * @param carrier who carries later frames, in words; null where meshd carries all
@@ -273,6 +274,7 @@ public final class Traces {
       @JsonProperty("PathAnswers") @Nullable Boolean pathAnswers,
       @JsonProperty("PathLoss") @Nullable Double pathLoss,
       @JsonProperty("PathRoundTripMicros") @Nullable Long pathRoundTripMicros,
+      @JsonProperty("PathLostPorts") @Nullable List<Integer> pathLostPorts,
       @JsonProperty("Datagram") String datagram,
       @JsonProperty("Answered") @Nullable String answered,
       @JsonProperty("Dropped") @Nullable String dropped,

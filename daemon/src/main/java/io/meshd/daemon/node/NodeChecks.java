@@ -48,7 +48,6 @@ import io.meshd.daemon.observe.doctor.peers.GossipCheck;
 import io.meshd.daemon.observe.doctor.peers.InterfaceCheck;
 import io.meshd.daemon.observe.doctor.peers.LinkCheck;
 import io.meshd.daemon.observe.doctor.peers.PathCheck;
-import io.meshd.daemon.observe.doctor.peers.UdpOffloadCheck;
 import io.meshd.daemon.observe.doctor.traffic.ConnectionCheck;
 import io.meshd.daemon.observe.doctor.traffic.DropCheck;
 import io.meshd.daemon.observe.doctor.traffic.FastPathCheck;
@@ -103,7 +102,6 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     NodeDoctor doctor = new NodeDoctor(here.hostname(), here.links());
     doctor.add("link", links);
     doctor.add("vxlan", new PathCheck(here, dataplane, dataPort, clocks));
-    doctor.add("vxlan", new UdpOffloadCheck(here, dataplane));
     doctor.add("vxlan", new DataPortCheck(dataPort));
     doctor.add("gossip", new GossipCheck(here, gossipPort, this::reach));
     doctor.add("control", new ControlCheck(here, clocks));

@@ -64,6 +64,9 @@ final class CarrierCheck {
         if (safety.corrupt().contains(remote.vtep())) {
           return FlowCarrier.CORRUPT;
         }
+        if (safety.losesPorts(remote.vtep())) {
+          return FlowCarrier.LOSES_PORTS;
+        }
         return safety.awaitsProbe(remote.vtep()) ? FlowCarrier.UNPROBED : FlowCarrier.OTHER_ROUTE;
       }
     }

@@ -19,6 +19,7 @@ import io.meshd.dataplane.sys.netlink.TrafficControl;
 import io.meshd.dataplane.sys.socket.DeviceSocket;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathTable;
+import io.meshd.dataplane.vxlan.TrafficMarks;
 import io.meshd.dataplane.wire.OffloadProbe;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the maps of the BPF programs equal to the switch's tables and the underlay's routes. The
  * package's comment explains the design.
  *
- * <p>Callers hold the data plane's lock, except for {@link #use}, {@link #probe}, {@link #addTo},
- * {@link #watch}, {@link #unwatch} and what the loops call.
+ * <p>Callers hold the data plane's lock, except for {@link #use}, {@link #probe}, {@link #traffic},
+ * {@link #addTo}, {@link #watch}, {@link #unwatch} and what the loops call.
  *
  * <p>Limit: A virtual link such as a veth can deliver a large write unsegmented from a node without
  * the fast path. The receiver forwards it in userspace, so the flow's next small packet can
@@ -345,6 +346,12 @@ public final class FlowCache implements AutoCloseable {
    */
   public int probe(int vtep, int nonce) {
     return watchers.get() == 0 ? safety.probe(vtep, nonce, loader.paths()) : 0;
+  }
+
+  /** The VTEPs to which the kernel has sent frames; null while no programs are loaded. */
+  public @Nullable TrafficMarks traffic() {
+    Programs loaded = loader.programs();
+    return loaded == null ? null : loaded.shared.traffic();
   }
 
   /** Reads the filters and devices from the kernel. */

@@ -54,7 +54,7 @@ final class IntactPeers {
           switch (peer.getValue()) {
             case INTACT -> addresses.add(peer.getKey().toString());
             case CORRUPT -> addresses.remove(peer.getKey().toString());
-            case PENDING, UNTESTABLE -> false;
+            case PENDING, UNTESTABLE, LOSES_PORTS -> false;
           };
     }
     try {

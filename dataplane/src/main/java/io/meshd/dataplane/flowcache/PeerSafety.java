@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the fast path away from other nodes where it would do harm: from all of them under IPsec,
- * and from each one until its probes arrive there intact. Callers hold the data plane's lock,
- * except for {@link #probe}.
+ * from each one until its probes arrive there intact, and while the path to it loses source ports.
+ * Callers hold the data plane's lock, except for {@link #probe}.
  */
 final class PeerSafety implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerSafety.class);
@@ -104,8 +104,13 @@ final class PeerSafety implements AutoCloseable {
         .map(Ipv4Address::new)
         .filter(
             peer -> intact.contains(peer) || results.get(peer) == OffloadCheck.Result.UNTESTABLE)
+        .filter(peer -> !losesPorts(peer))
         .map(Ipv4Address::bits)
         .collect(Collectors.toSet());
+  }
+
+  boolean losesPorts(IpAddress peer) {
+    return results.get(peer) == OffloadCheck.Result.LOSES_PORTS;
   }
 
   /** Whether the fast path would send to this peer if its probes arrived intact. */

@@ -23,6 +23,7 @@ import io.meshd.dataplane.sys.bpf.Assembler;
 import io.meshd.dataplane.sys.bpf.Assembler.Field;
 import io.meshd.dataplane.sys.bpf.Assembler.Helper;
 import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.vxlan.TrafficMarks;
 
 /**
  * Sees each frame that an endpoint of this node sends, at the host end of its veth. A frame to an
@@ -258,7 +259,10 @@ final class PortProgram extends FlowProgram {
         .exit();
   }
 
-  /** Counts a frame as traffic, or tells {@link ProbePort} that its probe has left. */
+  /**
+   * Counts a frame as traffic and marks its path, or tells {@link ProbePort} that its probe has
+   * left.
+   */
   private void countSent() {
     a.load(ARG1, STACK, EndpointKey.VNI.in(KEY))
         .jumpIf(ARG1, Is.DIFFERENT, ProbePort.VNI_FIELD, "traffic")
@@ -272,7 +276,16 @@ final class PortProgram extends FlowProgram {
     add(Counter.DATAGRAMS_OUT, SEGMENTS);
     add(Counter.BATCHES_OUT, ONE);
     countPreserved();
-    a.label("counted");
+    a.load(ARG1, RECEIVER, Field.halfAt(Endpoint.VTEP.offset() + HALF.bytes))
+        .swap(ARG1, HALF)
+        .and(ARG1, TrafficMarks.BYTES - 1)
+        .shared(ARG2, shared)
+        .plus(ARG2, SharedState.TRAFFIC)
+        .plus(ARG2, ARG1)
+        .load(ARG1, ARG2, Field.byteAt(0))
+        .jumpIf(ARG1, Is.DIFFERENT, 0, "counted") // a write invalidates the caches of other CPUs
+        .store(ARG2, Field.byteAt(0), 1)
+        .label("counted");
   }
 
   private void leaveToSwitch() {

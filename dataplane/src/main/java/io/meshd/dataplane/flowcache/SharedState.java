@@ -12,6 +12,7 @@ import io.meshd.dataplane.sys.bpf.Assembler;
 import io.meshd.dataplane.sys.bpf.Assembler.Field;
 import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.sys.socket.SocketChoice;
+import io.meshd.dataplane.vxlan.TrafficMarks;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
@@ -29,6 +30,7 @@ import java.util.List;
  * 64 counters: 16 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
  * | then the directions of flows | then the generations of backends (4)
+ * | then a mark for each VTEP with traffic (1)
  * </pre>
  */
 final class SharedState implements AutoCloseable {
@@ -121,15 +123,20 @@ final class SharedState implements AutoCloseable {
 
   static final int SLOT_BITS = 16;
 
-  private static final int BYTES = GENERATIONS + (Integer.BYTES << SLOT_BITS);
+  /** Offset of the {@link TrafficMarks}. */
+  static final int TRAFFIC = GENERATIONS + (Integer.BYTES << SLOT_BITS);
+
+  private static final int BYTES = TRAFFIC + TrafficMarks.BYTES;
   private static final VarHandle INTS = JAVA_INT.varHandle();
 
   private final int map;
   private final MemorySegment memory;
+  private final TrafficMarks traffic;
 
   private SharedState(int map, MemorySegment memory) {
     this.map = map;
     this.memory = memory;
+    traffic = new TrafficMarks(memory.asSlice(TRAFFIC, TrafficMarks.BYTES));
   }
 
   static SharedState open() throws IOException {
@@ -218,6 +225,10 @@ final class SharedState implements AutoCloseable {
 
   MemorySegment directions() {
     return memory.asSlice(DIRECTIONS, FlowDirections.BYTES);
+  }
+
+  TrafficMarks traffic() {
+    return traffic;
   }
 
   int generation(int slot) {

@@ -11,6 +11,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathProbes;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
 import io.meshd.dataplane.RefusedFlows;
@@ -122,11 +123,14 @@ public final class LoopDataplane implements Dataplane {
     opened.add(policies::unshare);
     QueueSteering steering = steering(config.loops());
     OpenParts usedByLoops = opened.add(new OpenParts()); // closed after their threads have stopped
-    prober = underlay.prober(config.paths(), this::usePaths, flowCache::probe, proberCounters);
+    prober =
+        underlay.prober(
+            config.paths(), this::usePaths, flowCache::probe, flowCache::traffic, proberCounters);
     balancer.useRoundTrips(prober::roundTrip);
     DataLoop.Shared shared =
         new DataLoop.Shared(balancer, replayWindows, prober, paths, config.hold(), steering);
     loops = openLoops(config.loops(), shared, usedByLoops);
+    underlay.openSparePorts();
     DataLoops all = new DataLoops(loops, steering);
 
     taps = new PortTaps(new KeptTaps(config.keeper()), all, flowCache, this, this::swapTables);
@@ -408,6 +412,11 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
+  public @Nullable PathProbes pathProbes(IpAddress vtep) {
+    return prober.probes(vtep, System.nanoTime());
+  }
+
+  @Override
   public Set<IpAddress> watchPaths(int probes) {
     return prober.watch(System.nanoTime(), probes);
   }
@@ -560,6 +569,8 @@ public final class LoopDataplane implements Dataplane {
     for (PathMtu path : paths()) {
       totals.put("path.mtu." + path.vtep(), (long) path.mtu());
       totals.put("path.gso_broken." + path.vtep(), path.losesBatches() ? 1L : 0L);
+      PathProbes probes = pathProbes(path.vtep());
+      totals.put("path.lost_ports." + path.vtep(), probes == null ? 0L : probes.lostPorts().size());
     }
     return totals;
   }

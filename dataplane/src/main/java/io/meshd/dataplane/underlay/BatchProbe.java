@@ -33,15 +33,15 @@ final class BatchProbe {
 
   private static final int MESSAGES = 1 + DATAGRAMS;
 
-  private final int fd;
+  private final SourcePorts sources;
   private final int port;
   private final OuterAddresses addresses;
   private final MemorySegment memory = Arena.ofAuto().allocate(2L * DATAGRAMS * LARGEST, 8);
   private final Iovecs iovecs = new Iovecs(MESSAGES);
   private final MessageHeaders messages;
 
-  BatchProbe(int fd, int port, OuterAddresses addresses) {
-    this.fd = fd;
+  BatchProbe(SourcePorts sources, int port, OuterAddresses addresses) {
+    this.sources = sources;
     this.port = port;
     this.addresses = addresses;
     messages = new MessageHeaders(MESSAGES, addresses.ipv6());
@@ -72,6 +72,7 @@ final class BatchProbe {
    * that drops a batch reports it only to this socket, and not to those of the loops.
    */
   boolean send(int vtep, int nonce, int bytesEach, boolean withSingles) {
+    int fd = sources.forProbes(vtep).fd();
     int at = 0;
     for (int i = 0; i < DATAGRAMS; i++) {
       at += OffloadProbe.writeDatagram(memory, at, nonce, at, bytesEach);
@@ -96,6 +97,7 @@ final class BatchProbe {
    * @return their bytes of data
    */
   int sendControl(int vtep, int nonce, int bytesEach) {
+    int fd = sources.forProbes(vtep).fd();
     int at = 0;
     int bytes = 0;
     for (int i = 0; i < DATAGRAMS; i++) {

@@ -8,7 +8,6 @@ import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.OffloadProbe;
 import io.meshd.dataplane.wire.PathProbe;
-import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * Exchanges the messages of one path's {@link OffloadCheck} and {@link BatchCheck}. Each sends an
  * {@link OffloadProbe}, then asks the peer how many bytes arrived intact. The checks take turns,
  * because the peer counts only one probe at a time. Guarded by the lock of {@link PathProber}.
+ *
+ * <p>These probes are large, so an idle path gets only those that the fast path's first verdict
+ * needs. A check that becomes due there waits for the next frame.
  */
 final class OffloadProber {
   /** All messages about paths are logged under one name. */
@@ -33,6 +35,13 @@ final class OffloadProber {
   private final long untestableAfter;
   final OffloadCheck offloads = new OffloadCheck(System.nanoTime());
   final BatchCheck batches;
+  private final PortProber ports;
+
+  /** Whether the path had traffic lately, or somebody has asked for its state. */
+  boolean inUse;
+
+  /** Whether the MTU was confirmed since the last check of batches began. */
+  boolean batchesDue;
 
   // The last batch probe.
   private int batchNonce;
@@ -52,10 +61,14 @@ final class OffloadProber {
     void send(int vtep, int kind, int size, long nonce);
   }
 
+  /** Empties the error queue of a path's socket, which would otherwise fail the next send. */
+  interface ErrorReader {
+    void read(int vtep, long now);
+  }
+
   /**
    * What all paths share.
    *
-   * @param readErrors empties the socket's error queue, which would otherwise fail the next send
    * @param publish called when {@link #losesBatches} has changed
    */
   record Shared(
@@ -64,10 +77,11 @@ final class OffloadProber {
       boolean ipv6,
       PathProber.FastPath fastPath,
       RandomGenerator random,
-      LongConsumer readErrors,
+      ErrorReader errors,
       Runnable publish) {}
 
-  OffloadProber(IpAddress address, PathTiming timing, Shared shared) {
+  OffloadProber(IpAddress address, PathTiming timing, PortProber ports, Shared shared) {
+    this.ports = ports;
     this.address = address;
     this.shared = shared;
     vtep = address.vtepKey();
@@ -76,7 +90,16 @@ final class OffloadProber {
   }
 
   boolean mayStartBatchCheck() {
-    return batches.isRequested() && !offloads.isInRound();
+    return batchesDue && inUse && !batches.isRunning() && !offloads.isInRound();
+  }
+
+  void startBatchCheck(long now) {
+    batchesDue = false;
+    batches.start(now);
+  }
+
+  boolean checksBatches() {
+    return batches.isRunning() || (batchesDue && inUse);
   }
 
   /** Whether a check needs its next step within a fraction of a second. */
@@ -88,7 +111,7 @@ final class OffloadProber {
     switch (batches.next(now)) {
       case NOTHING, CONTROL -> {}
       case PROBE -> {
-        shared.readErrors.accept(now);
+        shared.errors.read(vtep, now);
         batchNonce = shared.random.nextInt();
         batchBytesEach = BatchProbe.bytesEach(mtu, shared.ipv6);
         if (!shared.batchProbe.send(vtep, batchNonce, batchBytesEach, batches.withSingles())) {
@@ -104,11 +127,17 @@ final class OffloadProber {
     switch (peerChecks && !batches.isRunning() ? offloads.next(now) : OffloadCheck.Step.NOTHING) {
       case NOTHING -> {}
       case PROBE -> {
-        int nonce = shared.random.nextInt();
-        offloads.probed(nonce, shared.fastPath.probe(vtep, nonce), now);
+        // Each probe has another source port, so lost ports would look like broken offloads.
+        if ((inUse || offloads.isUndecided()) && !ports.check.suspectsPorts()) {
+          int nonce = shared.random.nextInt();
+          offloads.probed(nonce, shared.fastPath.probe(vtep, nonce), now);
+        } else {
+          offloads.postpone(now);
+        }
       }
       case CONTROL -> {
-        shared.readErrors.accept(now);
+        ports.request(now);
+        shared.errors.read(vtep, now);
         int nonce = shared.random.nextInt();
         int size = BatchProbe.bytesEach(mtu == 0 ? PathSearch.BASE : mtu, shared.ipv6);
         offloads.probed(nonce, shared.batchProbe.sendControl(vtep, nonce, size), now);
@@ -147,12 +176,15 @@ final class OffloadProber {
   }
 
   OffloadCheck.Result result(long now) {
+    if (ports.check.losesPorts() && offloads.result() != OffloadCheck.Result.CORRUPT) {
+      return OffloadCheck.Result.LOSES_PORTS;
+    }
     boolean untestable = !peerChecks && now - untestableAfter > 0;
     return untestable ? OffloadCheck.Result.UNTESTABLE : offloads.result();
   }
 
   private void send(int kind, int size, long nonce, long now) {
-    shared.readErrors.accept(now);
+    shared.errors.read(vtep, now);
     shared.sender.send(vtep, kind, size, nonce);
   }
 

@@ -3,6 +3,7 @@ package io.meshd.dataplane.underlay;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMeasurement;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathProbes;
 import io.meshd.dataplane.PathQuality;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.RoundTrip;
@@ -14,12 +15,13 @@ import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
-import io.meshd.dataplane.sys.socket.UdpSocket;
+import io.meshd.dataplane.underlay.SourcePorts.Port;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.vxlan.PathTable;
 import io.meshd.dataplane.vxlan.ProbeSeries;
+import io.meshd.dataplane.vxlan.TrafficMarks;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.OffloadProbe;
@@ -39,6 +41,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,9 +55,9 @@ import org.slf4j.LoggerFactory;
  * port, so that they pass wherever VXLAN does. An answer must have the nonce that only the probed
  * VTEP has seen. Only VTEPs of the tables are answered.
  *
- * <p>Each path's {@link OffloadProber} shares the socket, the timer and the lock. Batches are
- * checked whenever the MTU is confirmed, so at a size that has just passed, and only while the peer
- * responds. Thread-safe: the first loop sends probes, and any loop may receive one.
+ * <p>Each path's {@link OffloadProber} and {@link PortProber} share the timer and the lock. Batches
+ * are checked once for each confirmation of the MTU, if the path has traffic. Thread-safe: the
+ * first loop sends probes, and any loop may receive one.
  */
 public final class PathProber {
   private static final Logger LOG = LoggerFactory.getLogger(PathProber.class);
@@ -82,7 +85,14 @@ public final class PathProber {
   /** Most probes of a path in one tick; the own interface has refused all but the last. */
   private static final int STEPS_PER_TICK = 8;
 
-  private final int fd;
+  /** A path has traffic for so long after a frame; more than the longest pause between ticks. */
+  private static final long TRAFFIC_LASTS = 2_000_000_000L;
+
+  private static final long NEVER = Duration.ofDays(2).toNanos();
+
+  private final SourcePorts sources;
+  private final Supplier<@Nullable TrafficMarks> kernelTraffic;
+  private final boolean acceptsPadding;
   private final int port;
   private final Underlay link;
   private final OuterAddresses addresses;
@@ -93,6 +103,8 @@ public final class PathProber {
   /** Packet size of a {@link PathQualityMeter}'s probe, which has no padding. */
   private final int qualityProbeSize;
 
+  private final int portProbeSize;
+
   private final boolean sendsBatches;
   private final OffloadProber.Shared shared;
   private final PathTiming timing;
@@ -101,9 +113,9 @@ public final class PathProber {
   private final FrameView segment = new FrameView();
   private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
   private final MemorySegment datagram = Arena.ofAuto().allocate(PathSearch.MOST, 8);
+  private final MemorySegment portProbe = Arena.ofAuto().allocate(PathProbe.PORT_PROBE_LENGTH, 8);
   private final Iovecs iovecs = new Iovecs(1);
   private final MessageHeaders message;
-  private final ErrorQueue errors;
   private volatile Path[] paths = new Path[0];
   private volatile Runnable offloadsChanged = () -> {};
 
@@ -129,6 +141,7 @@ public final class PathProber {
     final PathSearch search;
     final PathQualityMeter meter;
     final OffloadProber checks;
+    final PortProber ports;
     @Nullable ProbeSeries series;
     boolean acceptsPadding;
 
@@ -141,7 +154,11 @@ public final class PathProber {
     int answers;
     long answersSince = System.nanoTime();
 
+    /** When a frame was last seen on its way to the VTEP. */
+    long trafficAt;
+
     // Read by other threads.
+    volatile long answeredAt;
     volatile int mtu;
     volatile long confirmedAt;
 
@@ -150,7 +167,12 @@ public final class PathProber {
         PathSearch search,
         PathQualityMeter meter,
         OffloadProber checks,
-        long nonce) {
+        PortProber ports,
+        long nonce,
+        long now) {
+      this.ports = ports;
+      trafficAt = now - NEVER;
+      answeredAt = now - NEVER;
       this.nonce = nonce;
       this.checks = checks;
       this.address = address;
@@ -161,14 +183,14 @@ public final class PathProber {
   }
 
   /**
-   * @param socket bound to this node's VTEP and {@link UdpSocket#probing}; the caller closes it
+   * @param sources has at least the prober's port; the caller closes the sockets
    * @param port VXLAN's UDP port
    * @param acceptsPadding what this node announces to the others
    * @param sendsBatches false if they are turned off, and need no probes
    * @param changed called on a loop with a new table whenever a path's MTU or flags have changed
    */
   PathProber(
-      UdpSocket socket,
+      SourcePorts sources,
       int port,
       Underlay link,
       OuterAddresses addresses,
@@ -177,28 +199,32 @@ public final class PathProber {
       PathTiming timing,
       Consumer<PathTable> changed,
       FastPath fastPath,
+      Supplier<@Nullable TrafficMarks> kernelTraffic,
       LoopCounters counters) {
-    fd = socket.fd();
+    this.sources = sources;
+    this.kernelTraffic = kernelTraffic;
+    this.acceptsPadding = acceptsPadding;
     this.port = port;
     this.link = link;
     this.addresses = addresses;
     headers = VxlanOverhead.outer(link.ipv6()) - VxlanHeader.LENGTH;
     qualityProbeSize = PathProbe.LENGTH + headers;
+    portProbeSize = PathProbe.PORT_PROBE_LENGTH + headers;
     message = new MessageHeaders(1, link.ipv6());
     this.sendsBatches = sendsBatches;
     shared =
         new OffloadProber.Shared(
-            (vtep, kind, size, nonce) -> send(vtep, kind, size, nonce, PathProbe.LENGTH),
-            new BatchProbe(fd, port, addresses),
+            (vtep, kind, size, nonce) ->
+                send(sources.forProbes(vtep), vtep, kind, size, nonce, PathProbe.LENGTH),
+            new BatchProbe(sources, port, addresses),
             link.ipv6(),
             fastPath,
             random,
-            this::readErrors,
+            (vtep, now) -> readErrors(sources.forProbes(vtep), now),
             this::publish);
     this.timing = timing;
     this.changed = changed;
     this.counters = counters;
-    errors = new ErrorQueue(socket);
     PathProbe.writeFlags(datagram, 0, acceptsPadding);
   }
 
@@ -210,21 +236,17 @@ public final class PathProber {
             .map(
                 vtep -> {
                   Path path = find(old, vtep.vtepKey());
-                  return path != null && path.address.equals(vtep)
-                      ? path
-                      : new Path(
-                          vtep,
-                          new PathSearch(timing, random, now),
-                          new PathQualityMeter(now, random.nextLong()),
-                          new OffloadProber(vtep, timing, shared),
-                          random.nextLong());
+                  return path != null && path.address.equals(vtep) ? path : newPath(vtep, now);
                 })
             .sorted(Comparator.comparingInt(path -> path.vtep))
             .toArray(Path[]::new);
     paths = renewed;
     for (Path path : old) {
-      if (path.series != null && !path.equals(find(renewed, path.vtep))) {
-        path.series.end(PathQuality.UNKNOWN);
+      if (!path.equals(find(renewed, path.vtep))) {
+        sources.forget(path.vtep);
+        if (path.series != null) {
+          path.series.end(PathQuality.UNKNOWN);
+        }
       }
     }
     if (!Arrays.equals(old, renewed)) {
@@ -236,6 +258,18 @@ public final class PathProber {
             path.mtu, now); // the fast path may now have an entry for this peer
       }
     }
+  }
+
+  private Path newPath(IpAddress vtep, long now) {
+    PortProber ports = new PortProber(vtep, sources, this::sendPortProbe, random, now);
+    return new Path(
+        vtep,
+        new PathSearch(timing, random, now),
+        new PathQualityMeter(now, random.nextLong()),
+        new OffloadProber(vtep, timing, ports, shared),
+        ports,
+        random.nextLong(),
+        now);
   }
 
   private static @Nullable Path find(Path[] paths, int vtep) {
@@ -258,22 +292,30 @@ public final class PathProber {
   /** Sends the probes that are due; to be called again at the time that {@link #next} returns. */
   public synchronized void tick(long now) {
     Path[] all = paths;
-    boolean waits = false;
+    readTraffic(all, sources.traffic(), now);
+    readTraffic(all, kernelTraffic.get(), now);
     for (Path path : all) {
-      waits |= path.search.waits();
-    }
-    if (waits) {
-      readErrors(now);
+      path.checks.inUse = now - path.trafficAt < TRAFFIC_LASTS;
+      if (path.search.waits()) {
+        readErrors(sources.forSizes(path.vtep), now);
+      }
     }
     startBatchCheck(all, now);
     for (Path path : all) {
       long allowance = path.meter.roundTrip().allowance();
       path.search.allow(allowance);
       path.checks.batches.allow(allowance);
+      path.ports.check.allow(allowance);
       advance(path, now);
       if (path.meter.isDue(now)) {
         probeQuality(path, all.length);
+        // A new peer may not know this node yet.
+        if (path.meter.isSilent(now - path.answeredAt < NEVER ? 1 : 2)) {
+          path.ports.doubt(now);
+        }
       }
+      path.ports.advance(path.checks.inUse, now);
+      avoidLostPorts(path, now);
       ProbeSeries series = path.series;
       if (series != null && !series.advance(now, nonce -> sendQualityProbe(path, nonce))) {
         path.series = null;
@@ -283,12 +325,33 @@ public final class PathProber {
     }
   }
 
+  private static void readTraffic(Path[] all, @Nullable TrafficMarks marks, long now) {
+    if (marks == null) {
+      return;
+    }
+    for (Path path : all) {
+      path.trafficAt = marks.isMarked(path.vtep) ? now : path.trafficAt;
+    }
+    for (Path path : all) { // only now, because paths can share a mark
+      if (path.trafficAt == now) {
+        marks.clear(path.vtep);
+      }
+    }
+  }
+
+  private void avoidLostPorts(Path path, long now) {
+    if (path.ports.applyVerdicts()) {
+      path.search.hurry(now); // it may have paused, because its probes were lost
+      offloadsChanged.run();
+    }
+  }
+
   /** Starts at most one batch check per tick, to limit their bandwidth in a large cluster. */
   private void startBatchCheck(Path[] all, long now) {
     for (int i = 0; i < all.length; i++) {
       int index = (batchTurn + i) % all.length;
       if (all[index].checks.mayStartBatchCheck()) {
-        all[index].checks.batches.start(now);
+        all[index].checks.startBatchCheck(now);
         batchTurn = index + 1;
         return;
       }
@@ -322,7 +385,7 @@ public final class PathProber {
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      boolean waits = path.search.waits() || path.checks.waits();
+      boolean waits = path.search.waits() || path.checks.waits() || path.ports.check.waits();
       long due = path.series != null ? now : waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
@@ -342,8 +405,17 @@ public final class PathProber {
   }
 
   private void sendQualityProbe(Path path, long nonce) {
-    readErrors(System.nanoTime());
-    send(path.vtep, PathProbe.QUESTION, qualityProbeSize, nonce, PathProbe.LENGTH);
+    Port from = sources.forProbes(path.vtep);
+    readErrors(from, System.nanoTime());
+    send(from, path.vtep, PathProbe.QUESTION, qualityProbeSize, nonce, PathProbe.LENGTH);
+  }
+
+  private boolean sendPortProbe(int vtep, Port from, long nonce, int answerPort, boolean invites) {
+    readErrors(from, System.nanoTime());
+    PathProbe.write(portProbe, 0, PathProbe.QUESTION, portProbeSize, nonce);
+    PathProbe.writeFlags(portProbe, 0, acceptsPadding);
+    PathProbe.writePortProbe(portProbe, 0, answerPort, invites);
+    return send(from, vtep, portProbe, PathProbe.PORT_PROBE_LENGTH) != -Errno.EAGAIN;
   }
 
   /**
@@ -377,10 +449,11 @@ public final class PathProber {
     return silent(probes);
   }
 
-  /** Returns the VTEPs whose last probes were lost. */
+  /** Returns the VTEPs whose last probes were lost, and which no other port has reached either. */
   public Set<IpAddress> silent(int probes) {
+    long since = System.nanoTime() - probes * MIN_QUALITY_PAUSE;
     return Arrays.stream(paths)
-        .filter(path -> path.meter.isSilent(probes))
+        .filter(path -> path.meter.isSilent(probes) && path.answeredAt - since <= 0)
         .map(path -> path.address)
         .collect(Collectors.toSet());
   }
@@ -390,6 +463,8 @@ public final class PathProber {
     for (Path path : paths) {
       path.search.hurry(now);
       path.checks.offloads.hurry(now);
+      path.ports.request(now);
+      path.trafficAt = now;
     }
     tick(now);
   }
@@ -406,12 +481,18 @@ public final class PathProber {
       }
       probe(path, size, now);
     }
+    int known = path.search.recheck(now);
+    if (known != 0) {
+      Port from = sources.forSizes(path.vtep);
+      readErrors(from, now);
+      send(from, path.vtep, PathProbe.QUESTION, known, path.nonce, known - headers);
+    }
     int mtu = path.search.known();
     if (sendsBatches
         && path.checks.peerChecks
         && mtu > 0
         && path.confirmedAt != path.search.confirmedAt()) {
-      path.checks.batches.request();
+      path.checks.batchesDue = true;
     }
     path.confirmedAt = path.search.confirmedAt();
     if (mtu != path.mtu) {
@@ -435,16 +516,17 @@ public final class PathProber {
   }
 
   private void probe(Path path, int size, long now) {
+    Port from = sources.forSizes(path.vtep);
     // A pending error of an earlier datagram would be returned by this send.
-    readErrors(now);
+    readErrors(from, now);
     if (path.search.size() != size || !path.search.waits()) {
       return;
     }
-    int result = send(path.vtep, PathProbe.QUESTION, size, path.nonce, size - headers);
+    int result = send(from, path.vtep, PathProbe.QUESTION, size, path.nonce, size - headers);
     if (result > 0) {
       counters.count(TrafficCounter.PATH_PROBES, 1);
     } else if (result == -Errno.EMSGSIZE) {
-      readErrors(now);
+      readErrors(from, now);
       if (path.search.size() == size && path.search.waits()) {
         path.search.tooBig(0, now);
       }
@@ -452,9 +534,10 @@ public final class PathProber {
   }
 
   /** Reads errors about earlier datagrams: a router's or the interface's MTU. */
-  private void readErrors(long now) {
-    while (errors.next()) {
-      Path path = errors.isTooBig() ? find(paths, destination()) : null;
+  private void readErrors(Port socket, long now) {
+    ErrorQueue errors = socket.errors();
+    while (errors != null && errors.next()) {
+      Path path = errors.isTooBig() ? find(paths, destination(errors)) : null;
       if (path != null) {
         path.search.tooBig(errors.mtu(), now);
       }
@@ -462,19 +545,23 @@ public final class PathProber {
   }
 
   /** The key of the VTEP that the datagram in error was sent to. */
-  private int destination() {
+  private int destination(ErrorQueue errors) {
     return link.ipv6()
         ? addresses.key(errors.destinationHigh(), errors.destinationLow())
         : errors.destination();
   }
 
-  private int send(int vtep, int kind, int size, long nonce, int length) {
+  private int send(Port from, int vtep, int kind, int size, long nonce, int length) {
     PathProbe.write(datagram, 0, kind, size, nonce);
-    iovecs.set(0, datagram.address(), length);
+    return send(from, vtep, datagram, length);
+  }
+
+  private int send(Port from, int vtep, MemorySegment bytes, int length) {
+    iovecs.set(0, bytes.address(), length);
     addresses.destination(message, 0, vtep, port);
     message.segmentSize(0, 0);
     message.data(0, iovecs.address(0), 1);
-    return Libc.sendmmsg(fd, message.address(0), 1, 0);
+    return Libc.sendmmsg(from.fd(), message.address(0), 1, 0);
   }
 
   /**
@@ -486,8 +573,9 @@ public final class PathProber {
    */
   public synchronized boolean received(int vtep, MemorySegment m, long at, int length, long now) {
     Path path = find(paths, vtep);
+    boolean ofPort = PathProbe.isPortProbe(m, at, length);
     if (path == null) {
-      return false;
+      return ofPort; // they come in bursts, and the sender's other probes are counted
     }
     int size = PathProbe.size(m, at);
     long nonce = PathProbe.nonce(m, at);
@@ -506,12 +594,29 @@ public final class PathProber {
       }
       readFlags(path, m, at, length); // a peer that restarts with other settings probes immediately
       counters.count(TrafficCounter.PATH_ANSWERS, 1);
-      readErrors(now);
-      send(vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH + 1);
+      Port from =
+          ofPort
+              ? sources.get(PathProbe.answerPort(m, at) % sources.count())
+              : sources.forProbes(vtep);
+      readErrors(from, now);
+      send(from, vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH + 1);
+      if (ofPort && PathProbe.invites(m, at)) {
+        path.ports.invited(now);
+      }
+      return true;
+    }
+    if (size == portProbeSize && kind == PathProbe.ANSWER) {
+      if (!path.ports.answered(nonce)) {
+        return false;
+      }
+      path.answeredAt = now;
+      avoidLostPorts(path, now);
       return true;
     }
     if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
-      path.meter.answered(nonce, now);
+      if (path.meter.answered(nonce, now)) {
+        path.answeredAt = now;
+      }
       long sample = path.series == null ? 0 : path.series.answered(nonce, now);
       if (sample > 0) {
         path.meter.observed(sample, now);
@@ -522,8 +627,12 @@ public final class PathProber {
     if (kind != PathProbe.ANSWER || nonce >>> Integer.SIZE != path.nonce >>> Integer.SIZE) {
       return false;
     }
+    path.answeredAt = now;
     if (nonce != path.nonce || size != path.nonceSize || size != path.search.size()) {
-      return true; // late, as when a busy peer answers a probe and its repetitions together
+      // A recheck, or late, as when a busy peer answers a probe and its repetitions together.
+      path.search.rechecked(size, now);
+      advance(path, now);
+      return true;
     }
     path.checks.peerChecks = length > PathProbe.LENGTH;
     readFlags(path, m, at, length);
@@ -564,6 +673,19 @@ public final class PathProber {
             .mapToInt(path -> path.vtep)
             .toArray();
     changed.accept(new PathTable(vteps, mtus, acceptsPadding, losingBatches, link));
+  }
+
+  /** Returns null for a VTEP that is not probed. */
+  public synchronized @Nullable PathProbes probes(IpAddress vtep, long now) {
+    Path path = find(paths, vtep.vtepKey());
+    return path == null
+        ? null
+        : new PathProbes(
+            Duration.ofNanos(Math.max(0, now - path.answeredAt)),
+            path.ports.lost(),
+            sources.count(),
+            Duration.ofNanos(Math.max(0, now - path.ports.check.checkedAt())),
+            path.checks.checksBatches());
   }
 
   /** MTU and quality of all paths; on any thread. */

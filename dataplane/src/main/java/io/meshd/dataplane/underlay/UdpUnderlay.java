@@ -11,7 +11,9 @@ import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.bpf.VxlanSocketFilter;
 import io.meshd.dataplane.sys.socket.SocketChoice;
 import io.meshd.dataplane.sys.socket.UdpSocket;
+import io.meshd.dataplane.underlay.SourcePorts.Use;
 import io.meshd.dataplane.vxlan.PathTable;
+import io.meshd.dataplane.vxlan.TrafficMarks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +55,9 @@ public final class UdpUnderlay implements AutoCloseable {
    */
   private static final int HIGHEST_SOURCE_PORT = 65_535;
 
+  /** For probes, and as many for frames. Even a path that loses half of all ports leaves one. */
+  private static final int SPARE_PORTS = 6;
+
   private static final long PAUSE_NANOS = 20_000_000;
 
   private static final int RECEIVE_BUFFER = 4 << 20;
@@ -76,6 +82,7 @@ public final class UdpUnderlay implements AutoCloseable {
   private static final String BESIDE = "beside ";
 
   private final List<UdpSocket> sockets = new ArrayList<>();
+  private final SourcePorts sourcePorts = new SourcePorts();
   private final DescriptorKeeper keeper;
   private final UdpSocket receiving;
 
@@ -292,9 +299,9 @@ public final class UdpUnderlay implements AutoCloseable {
   public UnderlaySender sender(int loops, LoopCounters counters) throws IOException {
     int[] descriptors = new int[Math.clamp(loops, MIN_PORTS, MAX_PORTS)];
     for (int i = 0; i < descriptors.length; i++) {
-      descriptors[i] = sending(socket());
+      descriptors[i] = sending(socket(), Use.FRAMES, /* spare= */ false);
     }
-    return new UnderlaySender(descriptors, port, offload, addresses, counters);
+    return new UnderlaySender(descriptors, sourcePorts, port, offload, addresses, counters);
   }
 
   /**
@@ -317,11 +324,27 @@ public final class UdpUnderlay implements AutoCloseable {
           e.getMessage(),
           socket.port());
     }
-    return new UnderlaySender(new int[] {sending(socket)}, port, offload, addresses, counters);
+    int[] descriptors = {sending(socket, Use.LIGHT, /* spare= */ false)};
+    return new UnderlaySender(descriptors, sourcePorts, port, offload, addresses, counters);
   }
 
-  private static int sending(UdpSocket socket) throws IOException {
-    socket.allowFragments();
+  /**
+   * Opens the sockets for paths that lose the usual ports; to be called after the prober and all
+   * senders are created, in the namespace of {@link #open}.
+   */
+  public void openSparePorts() throws IOException {
+    for (int i = 0; i < 2 * SPARE_PORTS; i++) {
+      var _ = sending(socket(), i < SPARE_PORTS ? Use.FRAMES : Use.PROBES, /* spare= */ true);
+    }
+  }
+
+  private int sending(UdpSocket socket, Use use, boolean spare) throws IOException {
+    if (use == Use.PROBES) {
+      socket.probing();
+    } else {
+      socket.allowFragments();
+    }
+    sourcePorts.add(socket, socket.port(), use, spare);
     socket.sendBuffer(SEND_BUFFER);
     socket.receiveBuffer(UNREAD_BUFFER);
     return socket.fd();
@@ -445,22 +468,22 @@ public final class UdpUnderlay implements AutoCloseable {
   }
 
   /**
-   * Creates the prober of path MTUs; to be called in the namespace of {@link #open}.
+   * Creates the prober of path MTUs; to be called before {@link #sender}, in the namespace of
+   * {@link #open}.
    *
    * @param changed called with each new path table, on the thread that uses the prober
+   * @param kernelTraffic the marks of the eBPF fast path; null while there is none
    */
   public PathProber prober(
       PathTiming timing,
       Consumer<PathTable> changed,
       PathProber.FastPath fastPath,
+      Supplier<@Nullable TrafficMarks> kernelTraffic,
       LoopCounters counters)
       throws IOException {
-    UdpSocket socket = socket();
-    socket.probing();
-    socket.sendBuffer(SEND_BUFFER);
-    socket.receiveBuffer(UNREAD_BUFFER);
+    var _ = sending(socket(), Use.PROBES, /* spare= */ false);
     return new PathProber(
-        socket,
+        sourcePorts,
         port,
         link,
         addresses,
@@ -469,6 +492,7 @@ public final class UdpUnderlay implements AutoCloseable {
         timing,
         changed,
         fastPath,
+        kernelTraffic,
         counters);
   }
 

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #prepare} and {@link #add} collect each of its datagrams, and {@link MessagePlan}
  *       gives it a place in a message
  *   <li>{@link #flush} pads the datagrams with zeros, then seals those of encrypted networks, and
- *       has {@link MessageWriter} send them
+ *       has {@link MessageWriter} send them. {@link SourcePorts} gives a lane another socket for a
+ *       VTEP that its port does not reach
  * </ol>
  *
  * <p>Owned by one loop.
@@ -39,6 +40,7 @@ public final class UnderlaySender {
       Arena.ofAuto().allocate((long) VxlanOverhead.MAX_SEGMENTS * MessagePlan.PADDING_PER_DATAGRAM);
 
   private final int[] sockets;
+  private final SourcePorts ports;
   private final boolean offload;
   private final MessagePlan plan = new MessagePlan();
   private final MessageWriter writer;
@@ -76,9 +78,15 @@ public final class UnderlaySender {
 
   /** {@code offload}: false if every datagram is to be a message of its own. */
   UnderlaySender(
-      int[] sockets, int port, boolean offload, OuterAddresses addresses, LoopCounters counters) {
+      int[] sockets,
+      SourcePorts ports,
+      int port,
+      boolean offload,
+      OuterAddresses addresses,
+      LoopCounters counters) {
     this.offload = offload;
     this.sockets = sockets;
+    this.ports = ports;
     writer = new MessageWriter(port, addresses, counters);
   }
 
@@ -169,13 +177,19 @@ public final class UnderlaySender {
     try {
       plan.finish();
       for (int lane = 0; lane < sockets.length; lane++) {
+        int socket = sockets[lane];
         for (int m = 0; m < plan.messageCount(); m++) {
           Message message = plan.message(m);
           if (message.envelope.lane == lane && message.count > 0) {
-            write(message);
+            int wanted = ports.socketFor(message.envelope.vtep, sockets[lane]);
+            if (wanted != socket) {
+              send(socket);
+              socket = wanted;
+            }
+            write(message, socket);
           }
         }
-        send(lane);
+        send(socket);
       }
     } finally { // a batch that fails must not fail the next one
       writer.clear();
@@ -185,10 +199,10 @@ public final class UnderlaySender {
     }
   }
 
-  private void write(Message message) {
+  private void write(Message message, int socket) {
     Envelope to = message.envelope;
     if (to.sealed && sealedUsed + (long) message.count * message.size > SEALED_BYTES) {
-      send(to.lane);
+      send(socket);
     }
     for (int d = message.first; d != MessagePlan.NONE; d = plan.next(d)) {
       if (to.sealed) {
@@ -230,8 +244,8 @@ public final class UnderlaySender {
     }
   }
 
-  private void send(int lane) {
-    writer.send(sockets[lane]);
+  private void send(int socket) {
+    writer.send(socket);
     sealedUsed = 0;
   }
 

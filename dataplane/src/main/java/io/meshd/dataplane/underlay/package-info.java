@@ -10,6 +10,9 @@
  * used to pass stay unanswered while smaller ones are answered, the path has a black hole. If none
  * is, the MTU stays.
  *
+ * <p>A path can also lose the datagrams of some source ports, at a broken member of a bond or ECMP
+ * group. PortProber finds them, and SourcePorts replaces them with spare ones for that VTEP.
+ *
  * <p>All nodes of a cluster reach each other over IPv4, or all over IPv6, so that two nodes have
  * one path to probe. {@code control.UnderlayCheck} refuses a node that joins over the other family.
  * In the tables a VTEP is a 32-bit key: an IPv4 address itself, or a digest of an IPv6 address, so

@@ -30,7 +30,6 @@ public final class BatchCheck {
   private final long answerWithin;
   private long allowance;
   private boolean broken;
-  private boolean requested;
   private boolean running;
 
   /** What is to be sent when it is {@link #due}; nothing while the question awaits its answer. */
@@ -49,17 +48,7 @@ public final class BatchCheck {
     allowance = roundTrip;
   }
 
-  /** Asks for a check, unless one is running. The caller chooses when to {@link #start} it. */
-  public void request() {
-    requested = !running;
-  }
-
-  public boolean isRequested() {
-    return requested;
-  }
-
   public void start(long now) {
-    requested = false;
     running = true;
     failures = 0;
     passes = 0;

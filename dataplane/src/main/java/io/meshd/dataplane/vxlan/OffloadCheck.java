@@ -39,7 +39,9 @@ public final class OffloadCheck {
     INTACT,
     CORRUPT,
     /** The peer answers no offload probes, like Linux's VXLAN. */
-    UNTESTABLE
+    UNTESTABLE,
+    /** The path loses some source ports, and the fast path cannot avoid them. */
+    LOSES_PORTS
   }
 
   /** What is to be sent. */
@@ -100,6 +102,17 @@ public final class OffloadCheck {
     } else if (result == Result.PENDING) {
       due = now;
     }
+  }
+
+  /** Leaves out the probe that {@link #next} has asked for, which stays due. */
+  public void postpone(long now) {
+    bytes = 0;
+    due = now;
+  }
+
+  /** Whether there is no verdict yet, or the last rounds have contradicted it. */
+  public boolean isUndecided() {
+    return result == Result.PENDING || evidence > 0 || passes > 0;
   }
 
   /** Whether {@link #next} should be called several times a second. */

@@ -136,11 +136,11 @@ public final class PathQualityMeter {
     return rounds;
   }
 
-  /** Records an answer, however late, if its probe is among the last {@value #WINDOW}. */
-  public void answered(long nonce, long now) {
+  /** Records an answer, however late; false unless it is new, and to one of the last probes. */
+  public boolean answered(long nonce, long now) {
     long probe = nonce - firstNonce;
     if (probe < Math.max(0, sent - WINDOW) || probe >= sent || answered[slot(probe)]) {
-      return;
+      return false;
     }
     answered[slot(probe)] = true;
     if (newestAnswered < 0 || overdueRounds >= OUTAGE) {
@@ -152,6 +152,7 @@ public final class PathQualityMeter {
     add(sample);
     boolean calm = publish(now) == 0 && isSteady(sample);
     next = sentAt[slot(sent - 1)] + (calm ? longPause : pause);
+    return true;
   }
 
   /** Takes a round trip time from another probe, if it shows a change. */

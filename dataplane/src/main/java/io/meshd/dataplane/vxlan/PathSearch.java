@@ -77,6 +77,11 @@ public final class PathSearch {
   private long confirmedAt;
   private long pause = FIRST_PAUSE;
 
+  /** Probes of the known size that are still to be sent beside a search, and when. */
+  private int rechecks;
+
+  private long recheckAt;
+
   /**
    * @param now nanoseconds of a monotonic clock, as in all methods here
    */
@@ -150,9 +155,13 @@ public final class PathSearch {
 
   /**
    * Brings the next step forward to now: the known size is probed again and, once that is answered,
-   * a larger one. Does nothing while a probe is waiting for its answer.
+   * a larger one. A search for a larger size goes on, and {@link #recheck} confirms the known one.
    */
   public void hurry(long now) {
+    if (state == State.SEARCH && low > 0 && known > 0) {
+      rechecks = CONFIRM_TRIES;
+      recheckAt = now;
+    }
     if (sent > 0) {
       return;
     }
@@ -161,6 +170,24 @@ public final class PathSearch {
       raiseAfterConfirm = true;
     }
     next = now;
+  }
+
+  /** The size of a probe to be sent now beside that of {@link #due}; 0 for none. */
+  public int recheck(long now) {
+    if (rechecks == 0 || now - recheckAt < 0) {
+      return 0;
+    }
+    rechecks--;
+    recheckAt = now + Math.max(answerWithin, allowance);
+    return known;
+  }
+
+  /** Another probe than the last one of {@link #due} was answered. */
+  public void rechecked(int answeredSize, long now) {
+    if (known > 0 && answeredSize == known) {
+      rechecks = 0;
+      confirmedAt = now;
+    }
   }
 
   private void begin(long now) {

@@ -25,9 +25,14 @@ import java.lang.foreign.MemorySegment;
  * <p>The flag 0x01 says that the sender accepts padded frames. An answer that has the byte of flags
  * says that its sender checks {@link OffloadProbe}s. An offload question has the nonce of such a
  * probe; the size in its answer is the number of intact bytes.
+ *
+ * <p>A port probe is a question with the flag 0x02, and one more byte that selects the source port
+ * of its answer. The flag 0x04 asks its receiver to probe its own ports too. Nodes of 0.8 answer it
+ * like any other question.
  */
 public final class PathProbe {
   public static final int LENGTH = 16;
+  public static final int PORT_PROBE_LENGTH = LENGTH + 2;
   public static final int QUESTION = 1;
   public static final int ANSWER = 2;
   public static final int OFFLOAD_QUESTION = 3;
@@ -39,6 +44,9 @@ public final class PathProbe {
   private static final int NONCE_OFFSET = 8;
   private static final int FLAGS_OFFSET = LENGTH;
   private static final int ACCEPTS_PADDING = 0x01;
+  private static final int PORT_PROBE = 0x02;
+  private static final int INVITES = 0x04;
+  private static final int ANSWER_PORT_OFFSET = FLAGS_OFFSET + 1;
   private static final int MARK = 0x6d705031;
 
   private PathProbe() {}
@@ -63,6 +71,29 @@ public final class PathProbe {
 
   public static void writeFlags(MemorySegment m, long at, boolean acceptsPadding) {
     NetworkOrder.put8(m, at + FLAGS_OFFSET, acceptsPadding ? ACCEPTS_PADDING : 0);
+  }
+
+  /** Makes a question a port probe, after {@link #writeFlags}. */
+  public static void writePortProbe(MemorySegment m, long at, int answerPort, boolean invites) {
+    int flags = NetworkOrder.u8(m, at + FLAGS_OFFSET) | PORT_PROBE | (invites ? INVITES : 0);
+    NetworkOrder.put8(m, at + FLAGS_OFFSET, flags);
+    NetworkOrder.put8(m, at + ANSWER_PORT_OFFSET, answerPort);
+  }
+
+  public static boolean isPortProbe(MemorySegment m, long at, int length) {
+    return length == PORT_PROBE_LENGTH
+        && kind(m, at) == QUESTION
+        && (NetworkOrder.u8(m, at + FLAGS_OFFSET) & PORT_PROBE) != 0;
+  }
+
+  /** Only for a port probe. */
+  public static int answerPort(MemorySegment m, long at) {
+    return NetworkOrder.u8(m, at + ANSWER_PORT_OFFSET);
+  }
+
+  /** Only for a port probe. */
+  public static boolean invites(MemorySegment m, long at) {
+    return (NetworkOrder.u8(m, at + FLAGS_OFFSET) & INVITES) != 0;
   }
 
   /** Only for a probe that is longer than {@link #LENGTH}. */

@@ -14,11 +14,13 @@ public record SocketlessUnderlay(
   public static SocketlessUnderlay of(Underlay link, LoopCounters counters) {
     UdpSocket none = UdpSocket.of(-1, link.address().toInetAddress());
     OuterAddresses addresses = new OuterAddresses(false);
+    SourcePorts ports = new SourcePorts();
+    ports.add(none, 0, SourcePorts.Use.PROBES, false);
     return new SocketlessUnderlay(
         new UnderlayReceiver(none, PORT, addresses),
-        new UnderlaySender(new int[] {-1, -1}, PORT, true, addresses, counters),
+        new UnderlaySender(new int[] {-1, -1}, ports, PORT, true, addresses, counters),
         new PathProber(
-            none,
+            ports,
             PORT,
             link,
             addresses,
@@ -27,6 +29,7 @@ public record SocketlessUnderlay(
             PathTiming.DEFAULT,
             _ -> {},
             (_, _) -> 0,
+            () -> null,
             counters));
   }
 }

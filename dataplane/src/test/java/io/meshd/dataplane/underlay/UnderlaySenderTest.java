@@ -83,7 +83,9 @@ class UnderlaySenderTest {
     }
     sealer.use(seals(LOCAL, peers.stream().map(Peer::address).toList()));
     int[] lanes = sockets.stream().mapToInt(UdpSocket::fd).toArray();
-    sender = new UnderlaySender(lanes, PORT, true, new OuterAddresses(false), counters);
+    sender =
+        new UnderlaySender(
+            lanes, new SourcePorts(), PORT, true, new OuterAddresses(false), counters);
     sender.sealWith((_, vni, vtep, m, at, length) -> sealer.seal(vni, vtep, m, at, length) > 0);
   }
 

@@ -55,6 +55,27 @@ class PathSearchTest {
   }
 
   @Test
+  void hurryConfirmsTheKnownSizeDuringASearchForALargerOne() {
+    carries = 1400;
+    routersReport = false;
+    run(60);
+    search.hurry(now);
+    run(2);
+    assertTrue(search.waits() && !search.isSettled());
+
+    search.hurry(now);
+    assertEquals(1400, search.recheck(now));
+    assertEquals(0, search.recheck(now));
+    run(1);
+    assertEquals(1400, search.recheck(now), "the first probe was lost");
+    search.rechecked(1400, now);
+    assertEquals(now, search.confirmedAt());
+    run(1);
+    assertEquals(0, search.recheck(now));
+    assertEquals(1400, search.known());
+  }
+
+  @Test
   void findsAnyMtuThatARouterReports() {
     for (carries = PathSearch.LEAST; carries <= PathSearch.MOST; carries += 7) {
       PathSearch fresh = new PathSearch(PathTiming.DEFAULT, random, now);

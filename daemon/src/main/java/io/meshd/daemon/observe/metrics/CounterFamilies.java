@@ -88,6 +88,11 @@ final class CounterFamilies {
               "path_gso_broken",
               "1 if batches of datagrams (UDP GSO) do not reach another node's VXLAN address"
                   + " intact, so that single datagrams are sent, else 0."),
+          gauge(
+              "path.lost_ports.{vtep}",
+              "path_lost_source_ports",
+              "UDP source ports from which no datagram reaches another node's VXLAN address, so"
+                  + " that other ports are used."),
           counter(
               "path.{event}",
               "path_events",

@@ -215,6 +215,7 @@ public final class NodeTrace {
             path == null ? null : path.answers(),
             quality.loss(),
             quality.roundTrip() == null ? null : quality.roundTrip().toNanos() / 1000,
+            path == null || path.lostPorts().isEmpty() ? null : path.lostPorts(),
             Base64.getEncoder().encodeToString(step.datagram()),
             step.answer(),
             dropped,

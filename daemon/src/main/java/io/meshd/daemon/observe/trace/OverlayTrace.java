@@ -169,6 +169,15 @@ final class OverlayTrace {
                   + " the nodes")
               .formatted(vtep, run.node(nodeId).hostname(), run.dataPort()));
     }
+    if (sent.pathLostPorts() != null) {
+      run.hop(
+          nodeId,
+          "vxlan",
+          "the path to %s loses the UDP source ports %s, so meshd sends from others"
+              .formatted(
+                  there.hostname(),
+                  String.join(", ", sent.pathLostPorts().stream().map(String::valueOf).toList())));
+    }
     Frame received =
         frame(run.ask(there.id(), new Traces.Receive(run.node(nodeId).vtep(), sent.datagram())));
     requirePassed(there.id(), step == null ? "answer" : "deliver", received);

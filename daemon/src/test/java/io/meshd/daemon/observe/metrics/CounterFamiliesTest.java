@@ -56,6 +56,7 @@ class CounterFamiliesTest {
     assertEquals("meshd_flows{}", metric("flows.active"));
     assertEquals("meshd_path_mtu_bytes{vtep=10.0.0.2}", metric("path.mtu.10.0.0.2"));
     assertEquals("meshd_path_gso_broken{vtep=fd00::2}", metric("path.gso_broken.fd00::2"));
+    assertEquals("meshd_path_lost_source_ports{vtep=fd00::2}", metric("path.lost_ports.fd00::2"));
     assertEquals("meshd_path_events{event=recut}", metric("path.recut"));
     assertEquals(
         "meshd_refused_connections{door=control,reason=not-tls}",

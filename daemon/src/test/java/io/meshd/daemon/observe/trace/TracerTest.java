@@ -283,6 +283,14 @@ class TracerTest {
   }
 
   @Test
+  void traceNamesLostSourcePorts() throws Exception {
+    sent = acrossTo("192.0.2.2", true, 0, 65_400, 65_532);
+    assertEquals(
+        "the path to host2 loses the UDP source ports 65400, 65532, so meshd sends from others",
+        trace("t1", ipv4("t2")).hops().get(2).text());
+  }
+
+  @Test
   void externalNameNeedsOneOfTheTasksOwnResolvers() throws Exception {
     sent = acrossTo("192.0.2.2", false, 1.0);
     startWithResolvers("one", ipv6("t2"));
@@ -307,7 +315,8 @@ class TracerTest {
     cluster.tasks(name, "n1", name + "1");
   }
 
-  private static Traces.Frame acrossTo(String vtep, boolean answers, double loss) {
+  private static Traces.Frame acrossTo(
+      String vtep, boolean answers, double loss, Integer... lostPorts) {
     return new Traces.Frame(
         "net",
         4097,
@@ -324,6 +333,7 @@ class TracerTest {
         answers,
         loss,
         answers ? 31_400L : null,
+        lostPorts.length == 0 ? null : List.of(lostPorts),
         "",
         null,
         null,

@@ -10,7 +10,9 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathProbes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Checks VXLAN's UDP port in both directions, and the MTU of the paths: the data plane probes every
  * path again (with DF set), and the result is compared with the MTU that the networks use. A VTEP
  * answers only nodes with which it shares a network. That is every node, since all have an address
- * on the ingress network.
+ * on the ingress network. The data plane also checks each path's source ports and batches, which it
+ * leaves alone while a path is idle.
  */
 public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Clocks clocks)
     implements Check {
@@ -49,15 +52,24 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
             .filter(node -> isSilent(early.get(node.vtep()), since(asked)))
             .toList();
     Set<NodeRecord> unresponsive = ControlCheck.unresponsive(silent, clocks, ANSWER, here.links());
-    Map<String, PathMtu> paths = confirmed(need, asked, here.links().extend(TIMEOUT, 4));
+    Duration limit = here.links().extend(TIMEOUT, 4);
+    awaitChecks(asked, limit);
+    Map<String, PathMtu> paths = confirmed(need, asked, limit);
     Duration waited = since(asked);
     List<String> unasked = new ArrayList<>();
     Map<Integer, List<String>> carried = new TreeMap<>();
     for (NodeRecord node : here.others()) {
       PathMtu path = paths.get(node.vtep());
-      if (path == null) {
+      PathProbes probes = probes(node);
+      if (path == null || probes == null) {
         unasked.add(node.hostname());
-      } else if ((path.mtu() == 0 || stale(path, waited)) && unresponsive.contains(node)) {
+        continue;
+      }
+      boolean responds = isRecent(probes.answered(), waited);
+      if (responds) {
+        SourcePortFindings.judge(here.hostname(), node, probes, dataPort, notes);
+      }
+      if (!responds && unresponsive.contains(node)) {
         notes
             .about(node)
             .warning(
@@ -66,7 +78,7 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
                         + " requests either")
                     .formatted(node.hostname(), dataPort, node.vtep()),
                 ExaminedNode.SLOW_FIX);
-      } else if (path.mtu() == 0 || stale(path, waited)) {
+      } else if (!responds) {
         notes
             .about(node)
             .error(
@@ -75,6 +87,15 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
                     .formatted(node.hostname(), dataPort, node.vtep()),
                 "allow UDP %d in both directions between the nodes (host firewalls, security groups)"
                     .formatted(dataPort));
+      } else if (path.mtu() == 0 || !isRecent(path.confirmed(), waited)) {
+        notes
+            .about(node)
+            .error(
+                FindingCode.LARGE_PACKETS_LOST,
+                "%s responds on UDP %d at %s, but only to small packets"
+                    .formatted(node.hostname(), dataPort, node.vtep()),
+                "run `meshctl doctor` again; if this remains, look for a link between the nodes that"
+                    + " drops large packets, or those with DF set");
       } else if (path.mtu() < need.bytes) {
         notes
             .about(node)
@@ -90,6 +111,7 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
         carried.computeIfAbsent(path.mtu(), mtu -> new ArrayList<>()).add(node.hostname());
       }
     }
+    UdpOffloadFindings.judge(here.others(), List.copyOf(paths.values()), notes);
     carried.forEach(
         (mtu, nodes) -> notes.ok("path MTU is %d to %s".formatted(mtu, String.join(", ", nodes))));
     if (!unasked.isEmpty()) {
@@ -126,6 +148,26 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
     return Duration.ofNanos(System.nanoTime() - nanoTime);
   }
 
+  private @Nullable PathProbes probes(NodeRecord node) {
+    return dataplane.pathProbes(IpAddress.parse(node.vtep()));
+  }
+
+  /** Returns once the source ports and batches of all paths are checked, or the time is up. */
+  private void awaitChecks(long asked, Duration limit) throws InterruptedException {
+    for (NodeRecord node : here.others()) {
+      for (; ; ) {
+        PathProbes probes = probes(node);
+        Duration waited = since(asked);
+        if (probes == null
+            || (probes.portsChecked().compareTo(waited) < 0 && !probes.checksBatches())
+            || waited.compareTo(limit) > 0) {
+          break;
+        }
+        Thread.sleep(POLL_MILLIS);
+      }
+    }
+  }
+
   /**
    * Returns the paths by VTEP once all have the needed MTU, or the time is up.
    *
@@ -159,8 +201,8 @@ public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Cl
     return path != null && !isConfirmed(path, waited);
   }
 
-  /** Whether the probes of this check got no answer. */
-  private static boolean stale(PathMtu path, Duration waited) {
-    return !isConfirmed(path, waited.plusSeconds(1));
+  /** Whether an answer of this age is one to the probes of this check. */
+  private static boolean isRecent(@Nullable Duration ago, Duration waited) {
+    return ago != null && ago.compareTo(waited.plusSeconds(1)) < 0;
   }
 }

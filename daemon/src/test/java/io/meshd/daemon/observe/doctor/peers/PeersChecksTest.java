@@ -34,7 +34,7 @@ class PeersChecksTest {
                         PathQuality.UNKNOWN,
                         node.equals(broken)))
             .toList();
-    UdpOffloadCheck.judge(nodes, paths, notes);
+    UdpOffloadFindings.judge(nodes, paths, notes);
     assertEquals(Result.WARNING, OnlyFinding.of(notes).result());
     assertTrue(
         OnlyFinding.of(notes).text().contains(broken.hostname() + " (" + broken.vtep() + ")"));

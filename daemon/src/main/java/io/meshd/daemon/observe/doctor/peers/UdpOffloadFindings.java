@@ -1,26 +1,20 @@
 package io.meshd.daemon.observe.doctor.peers;
 
 import io.meshd.api.FindingCode;
-import io.meshd.daemon.observe.doctor.check.Check;
-import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PathMtu;
 import java.util.List;
 
 /**
- * Reports the paths that lose batches of VXLAN datagrams, by the data plane's last probes.
+ * Reports the paths that lose batches of VXLAN datagrams, for {@link PathCheck}.
  *
  * <p>Limit: If a node's kernel corrupts the datagrams that it coalesces (GRO), {@code doctor}
  * reports the paths to it, but single datagrams are coalesced too. Workaround: Set {@code
  * udp-offload: off} on that node.
  */
-public record UdpOffloadCheck(ExaminedNode here, Dataplane dataplane) implements Check {
-  @Override
-  public void run(Notes notes) {
-    judge(here.others(), dataplane.paths(), notes);
-  }
+final class UdpOffloadFindings {
+  private UdpOffloadFindings() {}
 
   static void judge(List<NodeRecord> others, List<PathMtu> paths, Notes notes) {
     List<String> broken =
