@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Work that nobody waits for starts as soon as there is a thread.
  *   <li>A virtual thread waits for the thread that it needs.
  *   <li>A platform thread is a loop with other duties, such as stopping the task that has used up
- *       the IDs. It gets the error, and repeats its pass.
+ *       the IDs. It gets {@link Refused}, and repeats its pass.
  * </ul>
  *
  * <p>A refusal is never an IOException, which callers would blame on a device, a port or a task.
@@ -26,13 +26,26 @@ public final class ThreadShortage {
 
   private ThreadShortage() {}
 
+  /** A refused thread, which is the node's state and no bug of the loop that gets it. */
+  public static final class Refused extends OutOfMemoryError {
+    private static final long serialVersionUID = 1;
+
+    private Refused(OutOfMemoryError cause) {
+      super("cannot start a thread; check the node's limit of processes: " + cause.getMessage());
+    }
+  }
+
   /** Starts a thread whose result the caller needs. */
   public static Thread start(String name, Runnable work) throws InterruptedException {
     Thread thread = Thread.ofPlatform().daemon().name(name).unstarted(work);
     if (Thread.currentThread().isVirtual()) {
       retry(thread::start);
     } else {
-      thread.start();
+      try {
+        thread.start();
+      } catch (OutOfMemoryError e) {
+        throw new Refused(e);
+      }
     }
     return thread;
   }

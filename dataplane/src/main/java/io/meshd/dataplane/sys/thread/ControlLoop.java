@@ -241,7 +241,7 @@ public final class ControlLoop implements AutoCloseable {
       work.run();
       succeeded();
       return true;
-    } catch (IOException | InterruptedException e) {
+    } catch (IOException | InterruptedException | ThreadShortage.Refused e) {
       if (!stopped) {
         health.failed(textOf(e), quiet);
       }
@@ -255,7 +255,7 @@ public final class ControlLoop implements AutoCloseable {
   }
 
   /** Java's HTTP client reports a refused connection without a message. */
-  private static String textOf(Exception e) {
+  private static String textOf(Throwable e) {
     String text = Objects.requireNonNullElse(e.getMessage(), e.toString());
     return text.equals(ConnectException.class.getName()) ? "connection refused" : text;
   }
