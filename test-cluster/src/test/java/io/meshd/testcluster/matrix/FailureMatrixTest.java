@@ -28,10 +28,8 @@ class FailureMatrixTest {
   private static final String SELECTED =
       System.getProperty("meshd.matrix.cells", Boolean.getBoolean("meshd.long") ? ".*" : "");
   private static final String RESULTS = System.getProperty("meshd.matrix.results", "");
-  private static final String FIRST_TIER = "disk-hung/worker|stalled/worker";
-
-  /** Long enough for gossip to declare a node dead. */
-  private static final int FIRST_TIER_SECONDS = 6;
+  private static final String FIRST_TIER =
+      "disk-hung/worker|stalled/worker|source-ports-0-lost/worker";
 
   private @Nullable MatrixCluster cluster;
   private int clusters;
@@ -68,7 +66,7 @@ class FailureMatrixTest {
     if (floating != null) {
       new FloatingRun(nodes, cell, floating, report).run();
     } else {
-      int seconds = SELECTED.isEmpty() ? FIRST_TIER_SECONDS : cell.row().seconds;
+      int seconds = SELECTED.isEmpty() ? cell.row().shortSeconds : cell.row().seconds;
       new CellRun(nodes, cell, report).run(seconds);
     }
   }

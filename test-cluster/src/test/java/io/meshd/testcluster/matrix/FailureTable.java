@@ -20,6 +20,7 @@ import static io.meshd.testcluster.matrix.NodeFault.cutFromAllNodes;
 import static io.meshd.testcluster.matrix.NodeFault.cutFromLeader;
 import static io.meshd.testcluster.matrix.NodeFault.disk;
 import static io.meshd.testcluster.matrix.NodeFault.engineHung;
+import static io.meshd.testcluster.matrix.NodeFault.firewallRestarted;
 import static io.meshd.testcluster.matrix.NodeFault.frozen;
 import static io.meshd.testcluster.matrix.NodeFault.killed;
 import static io.meshd.testcluster.matrix.NodeFault.link;
@@ -27,7 +28,9 @@ import static io.meshd.testcluster.matrix.NodeFault.locked;
 import static io.meshd.testcluster.matrix.NodeFault.logBlocked;
 import static io.meshd.testcluster.matrix.NodeFault.loss;
 import static io.meshd.testcluster.matrix.NodeFault.managersKilled;
+import static io.meshd.testcluster.matrix.NodeFault.processLimit;
 import static io.meshd.testcluster.matrix.NodeFault.restarted;
+import static io.meshd.testcluster.matrix.NodeFault.sourcePortsLost;
 import static io.meshd.testcluster.matrix.Row.Excuse.atFirst;
 import static io.meshd.testcluster.matrix.Row.Excuse.untilHealed;
 import static io.meshd.testcluster.matrix.Row.Role.EBPF_WORKER;
@@ -39,6 +42,7 @@ import io.meshd.testcluster.matrix.FloatingRun.Outcome;
 import io.meshd.testcluster.matrix.MatrixCluster.Equipment;
 import io.meshd.testcluster.matrix.Row.Excuse;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -109,7 +113,8 @@ final class FailureTable {
   private FailureTable() {}
 
   static Stream<Row> rows() {
-    return Stream.of(disks(), daemons(), ports(), links(), floatingAddresses(), hosts())
+    return Stream.of(
+            disks(), daemons(), ports(), sourcePorts(), links(), floatingAddresses(), hosts())
         .flatMap(List::stream);
   }
 
@@ -182,6 +187,30 @@ final class FailureTable {
             .except(CANNOT_FORWARD, NOT_YET_NOTICED));
   }
 
+  /** Light traffic has the remainder 0, probes have 3, and the main loops have all four. */
+  private static List<Row> sourcePorts() {
+    Excuse finding =
+        atFirst(
+            10,
+            "a port is left only after it was silent for some seconds",
+            OWN_CLIENTS_WAIT,
+            CONNECTIONS_WAIT,
+            SHARED_SERVICE_FAILS);
+    return IntStream.range(0, 4)
+        .mapToObj(
+            n ->
+                new Row(
+                        "source-ports-" + n + "-lost",
+                        sourcePortsLost(n),
+                        PAST_DOWN,
+                        WORKER,
+                        EBPF_WORKER)
+                    .shortForm(15)
+                    .doctor(new Diagnosis("vxlan: .*UDP source ports", "vxlan", "MTU|fix: allow"))
+                    .except(finding))
+        .toList();
+  }
+
   private static List<Row> links() {
     Diagnosis silent = ofNetwork("SICK.*(not respond|no response)", LINK_CHECKS);
     return List.of(
@@ -193,6 +222,8 @@ final class FailureTable {
         new Row("cut-from-all", cutFromAllNodes(), PAST_GRACE, LEADER)
             .doctor(silent)
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
+        new Row("firewall-restarted", firewallRestarted(), PAST_GRACE, LEADER, FOLLOWER, WORKER)
+            .getsNewRules(),
         new Row("loss", loss(10), PAST_DOWN, LEADER, EBPF_WORKER)
             .doctor(new Diagnosis(" loss: ", "loss", "MTU"))
             .except(RETRANSMISSIONS),
@@ -234,6 +265,7 @@ final class FailureTable {
         new Row("engine-hung", engineHung(), PAST_GRACE, LEADER, WORKER)
             .needs(Equipment.ENGINES)
             .doctor(ofNode("SICK engine: .*does not respond", "engine")),
+        new Row("pid-limit", processLimit(), PAST_GRACE, LEADER, WORKER),
         new Row("clock-ahead", clock("+60d"), 65, LEADER)
             .needs(Equipment.FAKE_CLOCKS)
             .doctor(clock),

@@ -2,10 +2,14 @@ package io.meshd.testcluster.matrix;
 
 import static org.awaitility.Awaitility.await;
 
+import io.meshd.testcluster.faults.ProcessLimit;
 import io.meshd.testcluster.harness.Cluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** A fault of one node, or of its links. */
 @FunctionalInterface
@@ -60,6 +64,23 @@ interface NodeFault {
     return (nodes, sick) -> {
       nodes.cluster().kill(sick);
       return () -> nodes.start(sick);
+    };
+  }
+
+  static NodeFault processLimit() {
+    return (nodes, sick) -> {
+      try {
+        ProcessLimit limit = ProcessLimit.of(nodes.cluster(), sick);
+        return () -> {
+          try {
+            limit.close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     };
   }
 
@@ -120,6 +141,28 @@ interface NodeFault {
 
   private static String toPort(int port) {
     return "meta l4proto { tcp, udp } th dport " + port + " drop";
+  }
+
+  /** Loses the VXLAN whose source port has this remainder by four, in both directions. */
+  static NodeFault sourcePortsLost(int remainder) {
+    String rule = "udp dport 4789 udp sport & 3 == " + remainder + " drop";
+    return drop(rule, rule);
+  }
+
+  /** Drops the packets of the TCP connections with other nodes that are open now. */
+  static NodeFault firewallRestarted() {
+    return (nodes, sick) -> {
+      String open =
+          nodes
+              .cluster()
+              .sh(sick, "ss -Htn state established '( sport = :2377 or dport = :2377 )'")
+              .lines()
+              .map(line -> line.replaceFirst(".*:(\\d+)\\s+\\S+:(\\d+).*", "$1 . $2"))
+              .collect(Collectors.joining(", "));
+      String rule = open.isEmpty() ? "" : "%s { " + open + " } drop";
+      return drop(rule.formatted("tcp dport . tcp sport"), rule.formatted("tcp sport . tcp dport"))
+          .begin(nodes, sick);
+    };
   }
 
   /** The leader itself is cut from the next node. */

@@ -195,6 +195,34 @@ class TraceTest {
     await().until(() -> services.exec(asker, "curl", "-fsm", "1", there).ok());
   }
 
+  /** Each trace starts a search for a larger MTU, which is still running at the next one. */
+  @Test
+  void smallMtuAndLostSourcePortAreNotTakenForABlockedPort() {
+    String there = services.address(Task.on("n2", services.running("web")), "eth0");
+    cluster.sh(
+        "n2",
+        "nft 'table inet narrow { chain input { type filter hook input priority 0;"
+            + " ip saddr %s udp dport 4789 jump vxlan; };".formatted(Cluster.address("n1"))
+            + " chain vxlan { ip length > 1400 drop; udp sport 65400 drop; }; }'");
+    try {
+      awaitTrace(asker, there, "path MTU 1400");
+      for (int i = 0; i < 3; i++) {
+        String text = cluster.meshctl("n1", "trace", asker.id(), there).orFail();
+        assertTrue(text.contains("the path to n2 loses the UDP source ports 65400,"), text);
+        assertTrue(text.endsWith("\n\narrives"), text);
+      }
+      String doctor = cluster.meshctl("n1", "doctor", "--local").out();
+      assertTrue(doctor.contains("the path MTU is 1400"), doctor);
+      assertTrue(doctor.contains("UDP source ports tested (65400)"), doctor);
+    } finally {
+      cluster.sh("n2", "nft delete table inet narrow");
+    }
+    CommandWait.await("the repaired path")
+        .until(
+            () -> cluster.meshctl("n1", "trace", asker.id(), there).out(),
+            text -> text.contains("path MTU 1500") && !text.contains("source ports"));
+  }
+
   @Test
   void traceFindsBlockedUnderlay() throws IOException {
     arrives("asker.1", "web:80");
