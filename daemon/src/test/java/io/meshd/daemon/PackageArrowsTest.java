@@ -181,7 +181,7 @@ class PackageArrowsTest {
       state.template:     state
       state.view:         state state.format
       state.volume:       state state.template state.view
-      tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
+      tasks.container:    host.disk host.link host.linux host.socket http state tasks.engine tasks.plugin
                           tasks.runtime
       tasks.egress:       host.firewall host.link host.linux state tasks.runtime
       tasks.engine:       http

@@ -5,6 +5,8 @@ public enum FixedText implements Sentence {
   TASK_AWAITS_NODE("pending task scheduling on node %s"),
   TASK_HOLDS_UPDATE("pending update on node %s"),
   TASK_AWAITS_SERVICE("waiting for service %s"),
+  /** Docker's message with the exit code, and the cause that Docker Swarm leaves out. */
+  TASK_OUT_OF_MEMORY("task: non-zero exit (%s): killed for lack of memory (OOMKilled)"),
   UPDATE_AWAITS_SERVICE("update in progress, waiting for service %s"),
 
   UPDATE_PULLS("update in progress, pulling the image on %s"),

@@ -29,7 +29,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Map.of(
           "type", List.of("container"),
           "label", List.of(CreateRequest.LABEL),
-          "event", List.of("start", "kill", "die", "destroy", "health_status"));
+          "event", List.of("start", "kill", "die", "destroy", "health_status", "pause", "unpause"));
 
   private final Path folder;
   private final Engine engine;
@@ -135,6 +135,11 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     if (!stored.phase().terminal()) {
       managed.begin();
     }
+  }
+
+  /** The IDs of the tasks whose containers are paused. */
+  public List<String> paused() {
+    return all().stream().filter(ContainerTask::isPaused).map(t -> t.stored().task().id()).toList();
   }
 
   private void onEvent(JsonNode event) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
@@ -101,6 +102,7 @@ final class ContainerTask extends ManagedTask {
 
   private volatile boolean closed;
   private volatile boolean healthCheck;
+  private volatile boolean paused;
 
   // The rest is for the task's thread only. Times are those of System.nanoTime.
   private @Nullable Readiness readiness;
@@ -153,6 +155,10 @@ final class ContainerTask extends ManagedTask {
     return there && now.pid() != null && now.isProcessAlive()
         ? Path.of("/proc/" + now.pid() + "/ns/net")
         : null;
+  }
+
+  boolean isPaused() {
+    return paused && isActive();
   }
 
   /** Lets the container start: the task's port in the switch exists. */
@@ -403,6 +409,7 @@ final class ContainerTask extends ManagedTask {
     hadSignal = false;
     engineWasAway = false;
     healthCheck = !container.health().isEmpty();
+    paused = container.status().equals("paused");
     examineInheritedMounts();
     if (stored().phase() == Phase.STARTING) {
       onProcess(container);
@@ -586,6 +593,8 @@ final class ContainerTask extends ManagedTask {
       end(Phase.FAILED, "task: stopped by the Docker Engine's shutdown", code);
     } else if (code == 0) {
       end(Phase.COMPLETE, null, code);
+    } else if (container.oomKilled()) {
+      end(Phase.FAILED, FixedText.TASK_OUT_OF_MEMORY.text(code), code);
     } else {
       end(Phase.FAILED, "task: non-zero exit (" + code + ")", code);
     }

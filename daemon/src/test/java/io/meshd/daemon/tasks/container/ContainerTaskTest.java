@@ -85,6 +85,15 @@ class ContainerTaskTest {
     assertEquals(Integer.valueOf(exitCode), task.stored().exitCode());
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, ': killed for lack of memory (OOMKilled)'", "false, ''"})
+  void killForLackOfMemoryIsNamed(boolean oomKilled, String cause) throws Exception {
+    ContainerTask task = lost("none");
+    openEngine(() -> Map.of("Status", "exited", "ExitCode", 137, "OOMKilled", oomKilled));
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
+    assertEquals("task: non-zero exit (137)" + cause, task.stored().err());
+  }
+
   @Test
   void taskThatIsReplacedInAnyCaseEndsAtOnce() throws Exception {
     ContainerTask task = lost("any");
