@@ -216,6 +216,10 @@ public final class NameServer implements AutoCloseable {
     return router.limitedClients();
   }
 
+  List<EmptyLookup> emptyLookups() {
+    return counters.emptyLookups();
+  }
+
   /** Counts since {@link #open}, by {@link DnsCounter#label}. */
   public Map<String, Long> counters() {
     return counters.snapshot();

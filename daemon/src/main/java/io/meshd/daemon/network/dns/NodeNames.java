@@ -310,6 +310,10 @@ public final class NodeNames implements StateListener, AutoCloseable {
     return server.limitedClients();
   }
 
+  public List<EmptyLookup> emptyLookups() {
+    return server.emptyLookups();
+  }
+
   public Map<String, Long> counters() {
     return server.counters();
   }

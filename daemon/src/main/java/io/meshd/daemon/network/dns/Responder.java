@@ -67,6 +67,9 @@ final class Responder {
         if (forwards && !covers(records, query.type())) {
           return false;
         }
+        if (records instanceof NameRecords.Addresses(int[] addresses) && addresses.length == 0) {
+          counters.noteEmpty(client.name(), query.name());
+        }
         write(query, zone, records, limit, out);
         return true;
       }
