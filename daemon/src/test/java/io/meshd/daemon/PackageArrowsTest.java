@@ -124,8 +124,7 @@ class PackageArrowsTest {
                           state state.format state.machine tasks.reconcile
       observe.access:     network.forwarding network.ingress state state.view
       observe.dashboard:  host.disk http
-      observe.doctor:     cluster.command cluster.control http network.forwarding
-                          observe.doctor.access observe.doctor.check observe.doctor.cluster
+      observe.doctor:     cluster.command cluster.control http observe.doctor.check
                           observe.doctor.firewall observe.doctor.peers state
       observe.doctor.access: cluster.control host.firewall host.link network.forwarding
                           observe.access observe.doctor.check state state.machine tasks.engine
@@ -141,15 +140,17 @@ class PackageArrowsTest {
       observe.doctor.traffic: host.link host.socket network.dns network.floating network.ingress
                           observe.doctor.check observe.doctor.host observe.doctor.peers state
                           state.view
+      observe.findings:   cluster.control observe.doctor.access observe.doctor.check
+                          observe.doctor.cluster observe.doctor.peers observe.service state
       observe.metrics:    cluster.command http network.ingress observe.service raft state
                           state.format state.view state.volume tasks.reconcile
-      observe.overview:   cluster.control http network.floating network.ingress observe.access state
-                          tasks.engine tasks.process tasks.runtime
+      observe.overview:   cluster.control http network.floating network.ingress observe.access
+                          observe.findings observe.service state tasks.engine tasks.process tasks.runtime
       observe.service:    state state.volume
       observe.trace:      cluster.command cluster.control host.firewall host.link host.socket http network.dns
                           network.floating network.forwarding network.ingress state state.view
       observe.traffic:    tasks.egress cluster.command cluster.control host.socket http network.forwarding
-                          network.ingress observe.trace state state.view
+                          network.dns network.ingress observe.service observe.trace state state.view
       raft:               host.disk
       raft.transport:     raft security
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network

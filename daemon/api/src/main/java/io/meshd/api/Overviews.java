@@ -2,6 +2,8 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * JSON types of {@code GET /mesh/v1/overview}. Totals count from the start of each daemon, so they
  * can fall. For a rate, divide the difference of two overviews by that of {@code UnixMillis}.
+ *
+ * <p>A {@code Result} is the worst of the findings about that object. Without a finding it is ok
+ * only if the object is known to work, and otherwise null, as it is up to version 0.8.
  */
 public final class Overviews {
   private Overviews() {}
@@ -27,7 +32,10 @@ public final class Overviews {
    * @param events newest first
    * @param denied the latest denials by policies and allow-lists, newest first; null up to version
    *     0.3
+   * @param findings what is wrong or worth knowing, the worst first; null up to version 0.8
+   * @param staleMillis age of the state on a manager without a leader; null if it has one
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Overview(
       @JsonProperty("UnixMillis") long unixMillis,
       @JsonProperty("Node") String node,
@@ -39,7 +47,9 @@ public final class Overviews {
       @JsonProperty("Services") List<Service> services,
       @JsonProperty("Events") List<Event> events,
       @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied,
-      @JsonProperty("Map") @Nullable ServiceMap map) {}
+      @JsonProperty("Map") @Nullable ServiceMap map,
+      @JsonProperty("Findings") @Nullable List<Finding> findings,
+      @JsonProperty("StaleMillis") @Nullable Long staleMillis) {}
 
   /**
    * Who talks to whom; null up to version 0.5.
@@ -119,7 +129,8 @@ public final class Overviews {
       @JsonProperty("Silent") @Nullable String silent,
       @JsonProperty("HeardMillis") @Nullable Long heardMillis,
       @JsonProperty("Tasks") int tasks,
-      @JsonProperty("Counters") Map<String, Long> counters) {}
+      @JsonProperty("Counters") Map<String, Long> counters,
+      @JsonProperty("Result") @Nullable Result result) {}
 
   /**
    * The path between two nodes; of the two nodes' measurements the worse one.
@@ -140,7 +151,8 @@ public final class Overviews {
       @JsonProperty("State") String state,
       @JsonProperty("RoundTripMicros") @Nullable Long roundTripMicros,
       @JsonProperty("Loss") @Nullable Double loss,
-      @JsonProperty("Mtu") @Nullable Integer mtu) {}
+      @JsonProperty("Mtu") @Nullable Integer mtu,
+      @JsonProperty("Result") @Nullable Result result) {}
 
   /**
    * @param subnets IPv4, and IPv6 if the network has one
@@ -175,7 +187,8 @@ public final class Overviews {
       @JsonProperty("Ports") List<Port> ports,
       @JsonProperty("Backends") List<BackendSummary> backends,
       @JsonProperty("Protections") @Nullable List<Protection> protections,
-      @JsonProperty("Stack") @Nullable String stack) {}
+      @JsonProperty("Stack") @Nullable String stack,
+      @JsonProperty("Result") @Nullable Result result) {}
 
   /**
    * @param kind policy, audit, allow-list, or bypass for a way in that undoes one of them
@@ -201,7 +214,8 @@ public final class Overviews {
       @JsonProperty("Load") Load load,
       @JsonProperty("RefusedBy") List<String> refusedBy,
       @JsonProperty("HeldBy") @Nullable List<String> heldBy,
-      @JsonProperty("Problems") @Nullable List<PortFault> problems) {}
+      @JsonProperty("Problems") @Nullable List<PortFault> problems,
+      @JsonProperty("Result") @Nullable Result result) {}
 
   /** Why connections to a port reach no task, and the hostnames of the nodes that say so. */
   public record PortFault(
@@ -212,7 +226,8 @@ public final class Overviews {
    *
    * @param name web.1, or the endpoint's name
    * @param node ID of its node; empty while it has none
-   * @param state as in {@code service ps}; running for an endpoint
+   * @param state as in {@code service ps}; running for an endpoint; unknown if traffic avoids its
+   *     node; paused if its container is
    * @param since when it entered that state, RFC 3339
    * @param ready whether it accepts new connections
    * @param addresses on its networks
@@ -233,7 +248,8 @@ public final class Overviews {
       @JsonProperty("Weight") int weight,
       @JsonProperty("Load") Load load,
       @JsonProperty("AvoidedBy") int ejectedBy,
-      @JsonProperty("Error") @Nullable String error) {}
+      @JsonProperty("Error") @Nullable String error,
+      @JsonProperty("Result") @Nullable Result result) {}
 
   /**
    * Number of connections or UDP sessions, and their bytes.
@@ -287,6 +303,7 @@ public final class Overviews {
    * @param holders node IDs by floating address, as this node sees them; null up to version 0.3
    * @param denied as in {@link Overview}
    * @param links null up to version 0.5
+   * @param observed null up to version 0.8
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Reading(
@@ -297,7 +314,43 @@ public final class Overviews {
       @JsonProperty("Counters") Map<String, Long> counters,
       @JsonProperty("Holders") @Nullable Map<String, List<String>> holders,
       @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied,
-      @JsonProperty("Links") @Nullable List<Link> links) {}
+      @JsonProperty("Links") @Nullable List<Link> links,
+      @JsonProperty("Observed") @Nullable Observed observed) {}
+
+  /**
+   * What a node knows without a probe.
+   *
+   * @param findings of its checks that send nothing
+   * @param paused IDs of the tasks whose containers are paused
+   */
+  public record Observed(
+      @JsonProperty("Findings") List<Finding> findings,
+      @JsonProperty("Attempts") List<Attempts> attempts,
+      @JsonProperty("Paused") List<String> paused) {}
+
+  /**
+   * A series of new connections from one service to another, without a gap of a minute.
+   *
+   * @param outcome the word of an {@link Outcome}
+   * @param port of the latest, such as 80/tcp; empty if it ended with the lookup of the name
+   * @param firstMillis age of the first
+   * @param lastMillis age of the latest
+   */
+  public record Attempts(
+      @JsonProperty("From") String from,
+      @JsonProperty("To") String to,
+      @JsonProperty("Outcome") String outcome,
+      @JsonProperty("Port") String port,
+      @JsonProperty("FirstMillis") long firstMillis,
+      @JsonProperty("LastMillis") long lastMillis) {
+    public static final long GAP_MILLIS = 60_000;
+
+    public enum Outcome implements ApiEnum {
+      ACCEPTED,
+      DENIED,
+      NO_TASK
+    }
+  }
 
   /** A member, as the node sees it by gossip. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

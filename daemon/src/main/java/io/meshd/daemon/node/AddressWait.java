@@ -64,7 +64,7 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
             ? ("demote this node on another manager, run \"meshctl swarm leave --force\" and join"
                     + " again. If this is the only manager, do not leave: add the old address"
                     + " temporarily (ip addr add %s dev lo) and move the swarm with \"meshctl swarm"
-                    + " backup\" and \"restore\" (see docs/reference/CLUSTER.md)")
+                    + " backup FILE\" and \"restore\" (see docs/reference/CLUSTER.md)")
                 .formatted(Ipv6.textOf(address))
             : "run \"meshctl swarm leave\" and join again";
     return new AddressWait(

@@ -214,6 +214,7 @@ public final class Node implements AutoCloseable {
               roleChanges.follower(),
               control.watch(),
               api.events(),
+              api.incidents(),
               tasks.startPulls(role),
               choices));
       tasks.start();

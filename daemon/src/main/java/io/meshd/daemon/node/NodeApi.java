@@ -1,5 +1,7 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Overviews;
 import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeReader;
@@ -8,6 +10,7 @@ import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.host.log.Logging;
 import io.meshd.daemon.host.socket.PortHolder;
 import io.meshd.daemon.host.systemd.Watchdog;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.MeshdConfig;
@@ -15,13 +18,15 @@ import io.meshd.daemon.node.role.ControlRoutes;
 import io.meshd.daemon.observe.dashboard.DashboardRoutes;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
 import io.meshd.daemon.observe.doctor.SelfExamination;
-import io.meshd.daemon.observe.doctor.host.TcpApiStatus;
+import io.meshd.daemon.observe.findings.Incidents;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.observe.overview.ClusterWatch;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.observe.overview.OverviewRoutes;
 import io.meshd.daemon.observe.overview.StatsRoutes;
 import io.meshd.daemon.observe.trace.TraceRoutes;
+import io.meshd.daemon.observe.traffic.ClientAttempts;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.rest.LocalNode;
 import io.meshd.daemon.rest.RestApi;
@@ -38,6 +43,7 @@ import io.meshd.daemon.tasks.container.ContainerSocket;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.RoundTrip;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -74,6 +80,10 @@ final class NodeApi implements AutoCloseable {
   private final WhileActive<ControlRoutes> controlRoutes;
   private final MountedSockets mountedSockets;
   private final ContainerSocket containerSocket;
+  private final Incidents incidents = new Incidents();
+  private final NodeObserver observer = new NodeObserver();
+  private final ControlLoop sampler;
+  private final ClusterWatch watch;
   private final OverviewRoutes overview;
   private final MetricsRoutes metrics;
   private final PlainServers plainServers;
@@ -110,9 +120,12 @@ final class NodeApi implements AutoCloseable {
     containerSocket =
         new ContainerSocket(
             mountedSockets, config.dockerSocket(), config.dataDir().resolve("container-socket"));
-    overview =
-        new OverviewRoutes(
-            cluster, inspection.map(parts -> parts.reading(counters())), events::recent, clock);
+    watch =
+        new ClusterWatch(cluster, _ -> reading(), inspection.map(NodeInspection::live), incidents);
+    overview = new OverviewRoutes(swarm, watch, events::recent, clock);
+    sampler =
+        new ControlLoop("findings", "sample links and failing connections", this::sample)
+            .every(ClientAttempts.INTERVAL);
     metrics = new MetricsRoutes(this::metricsSnapshot);
   }
 
@@ -133,7 +146,8 @@ final class NodeApi implements AutoCloseable {
             containerSocket::mountSource);
     new RestApi(cluster, local, host, engine, events, clock).addTo(routes);
     new TraceRoutes(cluster, inspection.map(NodeInspection::trace)).addTo(routes);
-    new DoctorRoutes(cluster, this::examination, host::hostname, clock).addTo(routes);
+    new DoctorRoutes(cluster, this::examination, watch::examine, host::hostname, clock)
+        .addTo(routes);
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
     new NodeContainerRoutes(cluster, engine).addTo(routes);
     WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
@@ -144,6 +158,7 @@ final class NodeApi implements AutoCloseable {
     sourceCheck.addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
+    watch.addTo(routes);
   }
 
   /**
@@ -177,6 +192,7 @@ final class NodeApi implements AutoCloseable {
     }
     plainServers.open(config.metricsAddr(), metrics::addToPlain);
     openDashboard(config.pageAddr());
+    sampler.start();
   }
 
   private void openDashboard(@Nullable InetSocketAddress address) throws IOException {
@@ -203,6 +219,10 @@ final class NodeApi implements AutoCloseable {
     return events;
   }
 
+  StateListener incidents() {
+    return incidents;
+  }
+
   /** Threads that the watchdog checks. */
   List<Watchdog.Part> parts() {
     return Watchdog.partsOf("http", server.loops());
@@ -210,10 +230,33 @@ final class NodeApi implements AutoCloseable {
 
   private Optional<SelfExamination> examination() {
     AddressWait wait = node.waiting();
-    TcpApiStatus tcp = tcpApi == null ? null : tcpApi.status();
     return wait == null
-        ? inspection.find().map(parts -> new NodeChecks(parts, tcp))
+        ? inspection.find().map(this::checks)
         : Optional.of((_, _) -> List.of(wait.finding(host.hostname())));
+  }
+
+  private NodeChecks checks(NodeInspection parts) {
+    return new NodeChecks(parts, tcpApi == null ? null : tcpApi.status());
+  }
+
+  private void sample() {
+    watch.noteLeader();
+    inspection.find().ifPresent(observer::sample);
+  }
+
+  private Overviews.Reading reading() throws InterruptedException {
+    NodeInspection parts =
+        inspection.find().orElseThrow(() -> new ApiException(503, SwarmControl.NOT_IN_SWARM));
+    return parts.reading(counters(), observer.observed(checks(parts)));
+  }
+
+  private List<Finding> leadersFindings() {
+    try {
+      return cluster.control().proposer() == null ? List.of() : watch.findings();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new ApiException(503, "the request was interrupted");
+    }
   }
 
   private MetricsSnapshot metricsSnapshot() {
@@ -221,7 +264,7 @@ final class NodeApi implements AutoCloseable {
         Version.TEXT,
         host.hostname(),
         counters(),
-        inspection.find().map(NodeInspection::readings).orElse(null));
+        inspection.find().map(parts -> parts.readings(leadersFindings())).orElse(null));
   }
 
   private Map<String, Long> counters() {
@@ -274,6 +317,7 @@ final class NodeApi implements AutoCloseable {
 
   @Override
   public void close() {
+    sampler.close();
     containerSocket.close();
     if (tcpApi != null) {
       tcpApi.close();

@@ -1,6 +1,8 @@
 package io.meshd.daemon.node;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
+import io.meshd.api.FindingGroups;
 import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.network.dns.LimitedClient;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -22,6 +24,7 @@ import io.meshd.daemon.observe.doctor.engine.CutOffContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineCheck;
 import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
 import io.meshd.daemon.observe.doctor.engine.OverlayDefaultsCheck;
+import io.meshd.daemon.observe.doctor.engine.PausedContainerCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.firewall.FloatingPortCheck;
@@ -71,7 +74,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +85,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     ClusterRole role = node.role();
     NodeForwarding forwarding = node.forwarding();
     ClusterState state = role.state();
-    ClusterState live = Objects.requireNonNullElse(forwarding.loop().served().get(), state);
+    ClusterState live = node.live();
     Dataplane dataplane = forwarding.dataplane();
     LinkCheck links =
         LinkCheck.start(
@@ -100,37 +102,23 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     QuorumCheck quorum = new QuorumCheck(here, clocks, this::isLeaderless);
 
     NodeDoctor doctor = new NodeDoctor(here.hostname(), here.links());
+    addPassive(doctor, here);
     doctor.add("link", links);
     doctor.add("vxlan", new PathCheck(here, dataplane, dataPort, clocks));
     doctor.add("vxlan", new DataPortCheck(dataPort));
     doctor.add("gossip", new GossipCheck(here, gossipPort, this::reach));
     doctor.add("control", new ControlCheck(here, clocks));
     doctor.add("quorum", quorum);
-    if (role instanceof ManagerRole manager) {
-      doctor.add("quorum", new ElectionsCheck(manager.strain()));
-    }
-    doctor.add("history", new HistoryCheck(role.historyConflict()));
     doctor.add("bulk", new BulkCheck(here, links, clocks));
     doctor.add("address", new AddressCheck(here, dataplane));
     doctor.add("address", new InterfaceCheck(here, dataplane));
-    doctor.add("certificate", new CertificateCheck(state, role.credentials().certificate()));
-    doctor.add("api", new TcpApiCheck(tcpApi));
     doctor.add("subnets", new SubnetCheck(state));
-    doctor.add(
-        "ports",
-        new PortCheck(
-            here, ports, forwarding.ingress().bindErrors(), dataPort, gossipPort, tcpApi));
-    doctor.add("traffic", new PortHealthCheck(ports, state, Instant.now()));
-    doctor.add("traffic", new VirtualIpCheck(live, dataplane));
-    doctor.add("ports", new HostPortCheck(state, here.nodeId()));
     doctor.add("services", new ServiceCheck(here, live, quorum));
     doctor.add("access", new NodeAccessCheck(here, engine, firewall));
-    doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
     doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
     doctor.add("engine", new EngineCheck(here, engine));
     doctor.add("engine", new ComposeContainerCheck(here, engine));
     doctor.add("engine", new OverlayDefaultsCheck(state));
-    doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
     doctor.add("connections", new ConnectionCheck(node::counters));
     doctor.add("firewall", new FirewallCheck(here, ports));
     doctor.add(
@@ -150,15 +138,48 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("flows", new FlowCheck(state, dataplane, node::counters));
     doctor.add("disk", new DiskCheck(here, dataDir));
     doctor.add("disk", new EngineDiskCheck(node.tasks().plugin().engineInfo()));
-    doctor.add("log", new LogCheck());
     doctor.add("state", new StateSizeCheck(here));
     doctor.add("limits", new DescriptorCheck());
     doctor.add("limits", new KernelLimitsCheck(dataDir));
-    doctor.add("loops", new LoopCheck(ControlLoop.all()));
-    doctor.add("internal", new FailureCheck(node.tasks().reconciler().hold()));
     doctor.add("rights", new RightsCheck());
     doctor.add("kernel", new KernelCheck(System.getProperty("os.version", "")));
     return doctor.examine();
+  }
+
+  /** The results of the checks that only read meshd's memory, without those that have passed. */
+  List<Finding> passive(ExaminedNode here) throws InterruptedException {
+    NodeDoctor doctor = new NodeDoctor(here.hostname(), here.links());
+    addPassive(doctor, here);
+    return FindingGroups.merge(
+        doctor.examine().stream().filter(finding -> finding.result() != Result.OK).toList());
+  }
+
+  private void addPassive(NodeDoctor doctor, ExaminedNode here) {
+    ClusterRole role = node.role();
+    NodeForwarding forwarding = node.forwarding();
+    ClusterState state = here.state();
+    List<PortStatus> ports = forwarding.ingress().ports();
+    int dataPort = role.identity().dataPathPort();
+    int gossipPort = node.config().gossipPort();
+    if (role instanceof ManagerRole manager) {
+      doctor.add("quorum", new ElectionsCheck(manager.strain()));
+    }
+    doctor.add("history", new HistoryCheck(role.historyConflict()));
+    doctor.add("certificate", new CertificateCheck(state, role.credentials().certificate()));
+    doctor.add("api", new TcpApiCheck(tcpApi));
+    doctor.add(
+        "ports",
+        new PortCheck(
+            here, ports, forwarding.ingress().bindErrors(), dataPort, gossipPort, tcpApi));
+    doctor.add("traffic", new PortHealthCheck(ports, state, Instant.now()));
+    doctor.add("traffic", new VirtualIpCheck(node.live(), forwarding.dataplane()));
+    doctor.add("ports", new HostPortCheck(state, here.nodeId()));
+    doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
+    doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
+    doctor.add("log", new LogCheck());
+    doctor.add("loops", new LoopCheck(ControlLoop.all()));
+    doctor.add("internal", new FailureCheck(node.tasks().reconciler().hold()));
+    doctor.add("engine", new PausedContainerCheck(here, node.tasks().paused()));
   }
 
   private CompletableFuture<GossipCheck.Reached> reach(String nodeId, Duration timeout) {

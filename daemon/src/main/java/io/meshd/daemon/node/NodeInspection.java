@@ -1,5 +1,6 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Mesh;
 import io.meshd.api.Overviews;
 import io.meshd.api.Traffic;
@@ -13,12 +14,14 @@ import io.meshd.daemon.observe.overview.NodeReading;
 import io.meshd.daemon.observe.trace.NodeTrace;
 import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.rest.network.HostNetworks;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +69,7 @@ record NodeInspection(
   }
 
   /** {@code counters}: those of the whole daemon. */
-  Overviews.Reading reading(Map<String, Long> counters) {
+  Overviews.Reading reading(Map<String, Long> counters, Overviews.Observed observed) {
     List<Traffic.Drop> denials = traffic().denials();
     return NodeReading.of(
         forwarding.dataplane(),
@@ -75,7 +78,13 @@ record NodeInspection(
         counters,
         forwarding.floating().statuses(),
         denials,
-        traffic().links(denials));
+        traffic().links(denials),
+        observed);
+  }
+
+  /** The state as gossip and the node's own tasks correct it. */
+  ClusterState live() {
+    return Objects.requireNonNullElse(forwarding.loop().served().get(), role.state());
   }
 
   Map<String, Long> counters() {
@@ -90,7 +99,7 @@ record NodeInspection(
   }
 
   /** All that the metrics show except the counters. */
-  MetricsSnapshot.Node readings() {
+  MetricsSnapshot.Node readings(List<Finding> findings) {
     X509Certificate certificate = role.credentials().certificate();
     return new MetricsSnapshot.Node(
         role.identity().nodeId(),
@@ -103,7 +112,8 @@ record NodeInspection(
         role.log(),
         new MetricsSnapshot.Certificate(
             CertificateRenewal.dueAt(certificate, role.state()),
-            certificate.getNotAfter().toInstant()));
+            certificate.getNotAfter().toInstant()),
+        findings);
   }
 
   HostNetworks hostNetworks() {

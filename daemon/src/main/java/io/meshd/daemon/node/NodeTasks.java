@@ -31,6 +31,7 @@ import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -224,6 +225,10 @@ final class NodeTasks implements AutoCloseable {
   void windDown() {
     plugin.close();
     reconciler.close();
+  }
+
+  List<String> paused() {
+    return containers.paused();
   }
 
   /** Takes the user's containers off the cluster's networks. */

@@ -1,6 +1,7 @@
 package io.meshd.testcluster.matrix;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FindingCode;
 import io.meshd.testcluster.harness.NodeApi;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,14 +30,18 @@ record Diagnosis(String observation, String checks, String falseCause) {
     return new Diagnosis(observation, checks, "not a firewall problem");
   }
 
-  /** Returns the warnings and errors of doctor's response. */
+  /**
+   * Returns the warnings and errors of doctor's response or of an overview, except that a node
+   * keeps dropping out: that is true for an hour after these tests have healed it.
+   */
   static List<String> findings(NodeApi.Answer response) {
     if (!response.done()) {
       return List.of("no result: status " + response.status() + " " + response.body());
     }
     List<String> findings = new ArrayList<>();
     for (JsonNode finding : response.body().path("Findings")) {
-      if (finding.path("Result").asText().matches("warning|error")) {
+      if (finding.path("Result").asText().matches("warning|error")
+          && !FindingCode.NODE_FLAPPING.matches(finding.path("Code").asText())) {
         findings.add(
             "%s %s: %s; fix: %s"
                 .formatted(

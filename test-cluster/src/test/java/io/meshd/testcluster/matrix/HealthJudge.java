@@ -100,6 +100,7 @@ final class HealthJudge {
     List<String> found = new ArrayList<>();
     checkHealthz(results, found);
     checkDoctor(results, found);
+    checkList(found);
     if (model.hasQuorum()) {
       found.addAll(
           audit.violations(node -> of(results, node, Published.SHARED, Route.PORT).failed() == 0));
@@ -151,6 +152,19 @@ final class HealthJudge {
       found.add(
           "doctor reports nothing, but "
               + (failing.isEmpty() ? "there is a fault" : failing + " fail"));
+    }
+  }
+
+  /** The list has no probes, and must still show every fault that clients notice. */
+  private void checkList(List<String> found) {
+    if (!model.isOn(model.manager()) || (failing.isEmpty() && !model.isSound())) {
+      return;
+    }
+    List<String> listed = nodes.listed(model.manager());
+    if (model.isSound()) {
+      listed.forEach(finding -> found.add("all is sound, but the list has " + finding));
+    } else if (listed.isEmpty()) {
+      found.add("the list of findings is empty, but " + failing + " fail");
     }
   }
 

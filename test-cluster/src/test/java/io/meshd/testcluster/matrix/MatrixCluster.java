@@ -181,6 +181,13 @@ final class MatrixCluster implements AutoCloseable {
             .ask("GET", Paths.DOCTOR, null, Duration.ofSeconds(35)));
   }
 
+  /** Returns those of the list that the dashboard, monitor and the metrics show. */
+  List<String> listed(String manager) {
+    return Diagnosis.findings(
+        new NodeApi(cluster.state(), manager)
+            .ask("GET", Paths.OVERVIEW, null, Duration.ofSeconds(35)));
+  }
+
   @Override
   public void close() {
     cluster.close();

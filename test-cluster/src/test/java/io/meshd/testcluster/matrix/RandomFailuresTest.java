@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Takes clusters through random sequences of faults and of events in the life of nodes and
  * services, while clients use every node. After each {@link SequenceStep}, {@link HealthJudge}
- * compares {@code /healthz/SERVICE}, doctor and the nodes' status with what really works.
+ * compares {@code /healthz/SERVICE}, doctor, the dashboard's findings and the nodes' status with
+ * what really works.
  *
  * <ul>
  *   <li>{@code -Dmeshd.seed=S} runs one sequence.

@@ -65,6 +65,6 @@ public record Rival(NodeRecord node, History history, List<String> managers) {
             .formatted(node.hostname(), node.address(), cause),
         "choose the side to keep, and repeat there the changes made on the other; run `meshctl"
             + " swarm leave --force` on the other side's managers, then on its workers that stay"
-            + " Down; remove these nodes with `meshctl node rm`, and let them join again");
+            + " Down; remove these nodes with `meshctl node rm NODE`, and let them join again");
   }
 }

@@ -104,7 +104,7 @@ public final class VethReview {
   private static String repair(String device) {
     return isOwn(device)
         ? "meshd repairs it within seconds"
-        : "then replace the task (`meshctl service update --force`)";
+        : "then replace the task (`meshctl service update --force SERVICE`)";
   }
 
   private @Nullable Manager managerOf(Link link) {

@@ -63,7 +63,7 @@ final class Bypasses {
       return List.of(
           connectedByHand(
               way.describe(),
-              "run `docker network disconnect`, or `meshctl service update --network-add`"));
+              "run `docker network disconnect NETWORK CONTAINER`, or `meshctl service update --network-add NETWORK SERVICE`"));
     }
     return way.kind() == Kind.LOCAL && hasAllowFrom()
         ? List.of(

@@ -1,5 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
+import static io.meshd.daemon.observe.doctor.check.NodeWords.status;
+
 import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
@@ -8,18 +10,17 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
-import io.meshd.daemon.network.forwarding.PolicyCompiler;
 import io.meshd.daemon.observe.doctor.ClockSkew.Reading;
 import io.meshd.daemon.observe.doctor.check.Clocks;
+import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
+import io.meshd.daemon.observe.doctor.check.NodeWords;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.firewall.RestrictedPortCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlFailure;
 import io.meshd.daemon.observe.doctor.peers.LinkFindings;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.time.Clock;
@@ -28,15 +29,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Examines all nodes, from the leader. A node that does not answer is a finding. The clocks are
- * compared first, while the network is quiet. The images that tasks run come from the state.
+ * compared first, while the network is quiet.
  *
  * <p>In a cluster of more than {@value #AT_ONCE} nodes not all are examined at the same time: each
  * also answers others, and on machines without much CPU time all would be late.
@@ -55,9 +53,6 @@ final class ClusterCheckup {
 
   /** For the first response of nodes that are not ready; most of them give none. */
   private static final Duration UNREADY_LIMIT = Duration.ofSeconds(4);
-
-  /** Length of {@code sha256:} and the twelve digits that Docker shows. */
-  private static final int SHOWN = 19;
 
   private final ClusterState state;
   private final String self;
@@ -94,7 +89,7 @@ final class ClusterCheckup {
     this.examined = examined;
     this.ports = ports;
     this.clock = clock;
-    notes = new Notes(self, "nodes");
+    notes = new Notes(state.hostname(self), "nodes");
   }
 
   Checkup run() throws InterruptedException {
@@ -102,9 +97,9 @@ final class ClusterCheckup {
         state.nodes().values().stream()
             .sorted(Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id))
             .toList();
-    all.stream().filter(ClusterCheckup::isAway).forEach(this::addAway);
+    all.stream().filter(NodeWords::isAway).forEach(this::addAway);
     List<NodeRecord> up =
-        compareClocks(worthAsking(all.stream().filter(node -> !isAway(node)).toList()));
+        compareClocks(worthAsking(all.stream().filter(node -> !NodeWords.isAway(node)).toList()));
     List<String> answered = new ArrayList<>();
     List<Finding> reported = new ArrayList<>();
     for (var answer : NodeRequests.ask(up, atOnce(up.size()), LIMIT, examined)) {
@@ -118,8 +113,6 @@ final class ClusterCheckup {
       }
     }
     addLate();
-    all.stream().filter(node -> node.id().equals(self)).forEach(this::compareImages);
-    all.stream().filter(node -> node.id().equals(self)).forEach(this::checkRules);
     RestrictedPortCheck.removeExplained(reported);
     List<Finding> findings = new ArrayList<>(notes.findings());
     findings.addAll(LinkFindings.merge(reported, state.hostname(self)));
@@ -151,12 +144,6 @@ final class ClusterCheckup {
     return node.status() == NodeState.READY;
   }
 
-  private static String status(NodeRecord node) {
-    return "the node's status is "
-        + node.status().name().toLowerCase(Locale.ROOT)
-        + (node.statusMessage() == null ? "" : " (" + node.statusMessage() + ")");
-  }
-
   private void addResponding(NodeRecord node) {
     if (isReady(node)) {
       notes.on(node).ok("answers");
@@ -170,24 +157,13 @@ final class ClusterCheckup {
     }
   }
 
-  /** Its address may belong to another machine by now. */
-  private static boolean isAway(NodeRecord node) {
-    return node.abandoned() || node.is(NodeCondition.LEFT);
-  }
-
   private void addAway(NodeRecord node) {
     notes
         .on(node)
         .error(
             FindingCode.NODE_UNREACHABLE,
-            status(node),
-            "%s%sremove its entry: `meshctl node rm %s`"
-                .formatted(
-                    node.is(NodeCondition.LEFT)
-                        ? ""
-                        : "run `meshctl doctor` on the node, or if it is gone, ",
-                    node.manager() ? "demote it and " : "",
-                    node.id()));
+            status(node) + NodeWords.lostServices(node, state),
+            NodeWords.awayFix(node));
   }
 
   private void addSilent(NodeRequests.Answer<NodeRecord, ?> answer) {
@@ -205,30 +181,31 @@ final class ClusterCheckup {
   }
 
   private void addUnchecked(NodeRecord node, NodeRequests.Answer<?, ?> failed, boolean busy) {
-
     if (node.lacksAddress()) {
-      notes
-          .on(node)
-          .error(
-              FindingCode.ADDRESS_MISSING,
-              status(node),
-              "restore the address on its interface, or let the node leave the swarm and rejoin with"
-                  + " its new address");
+      notes.on(node).error(FindingCode.ADDRESS_MISSING, status(node), NodeWords.ADDRESS_FIX);
+      return;
+    }
+    if (EphemeralPorts.lackedFor(failed.error())) {
+      EphemeralPorts.report(node, notes);
       return;
     }
     ControlFailure cause = ControlFailure.of(failed, busy);
-    boolean perhapsGone = node.status() == NodeState.DOWN && !busy;
+    boolean perhapsGone =
+        node.status() == NodeState.DOWN && !busy && cause != ControlFailure.OTHER_NODE;
     notes
         .on(node)
         .add(
             busy && isReady(node) ? Result.WARNING : Result.ERROR,
             busy ? FindingCode.PEER_UNRESPONSIVE : FindingCode.NODE_UNREACHABLE,
-            "%s, and the leader could not check it: %s: %s"
-                .formatted(status(node), cause.observation(node), failed.failure()),
+            "%s, and the leader could not check it: %s: %s%s"
+                .formatted(
+                    status(node),
+                    cause.observation(node),
+                    failed.failure(),
+                    NodeWords.lostServices(node, state)),
             cause.fix(node, "the managers")
                 + (perhapsGone
-                    ? "; if it is permanently gone, run `meshctl node rm --force %s`"
-                        .formatted(node.hostname())
+                    ? "; if it is permanently gone, run " + NodeWords.removal(node)
                     : ""));
   }
 
@@ -286,73 +263,5 @@ final class ClusterCheckup {
     long sent = clock.millis();
     Checkups.Time time = times.ask(node, 0);
     return new Reading(sent, time.unixMillis(), clock.millis());
-  }
-
-  /**
-   * Images with the same name may differ between CPU architectures, and the same image has another
-   * ID in another store, so these are compared apart.
-   */
-  private record Image(String service, String name, String architecture, String store) {}
-
-  /**
-   * Reports services whose tasks run different images: without a digest in the name, each node uses
-   * the image that it has under that name.
-   */
-  private void compareImages(NodeRecord leader) {
-    Map<Image, Map<String, Set<String>>> running = new LinkedHashMap<>();
-    for (TaskRecord task : state.tasks().values()) {
-      NodeRecord node = state.nodes().get(task.nodeId());
-      String name = task.spec().containerSpec().image();
-      String id = task.status().imageId();
-      if (node != null && task.serving() && id != null && name != null && name.indexOf('@') < 0) {
-        String architecture = node.description().platform().architecture();
-        running
-            .computeIfAbsent(
-                new Image(task.serviceName(), name, architecture, node.imageStore()),
-                image -> new TreeMap<>())
-            .computeIfAbsent(id.substring(0, Math.min(SHOWN, id.length())), each -> new TreeSet<>())
-            .add(node.hostname());
-      }
-    }
-    running.values().removeIf(nodes -> nodes.size() == 1);
-    running.forEach((image, nodes) -> addImageWarning(leader, image, nodes));
-    if (running.isEmpty()) {
-      notes.of("images").on(leader).ok("each service runs the same image on all its nodes");
-    }
-  }
-
-  /**
-   * @param nodes hostnames by image ID
-   */
-  private void addImageWarning(NodeRecord leader, Image image, Map<String, Set<String>> nodes) {
-    List<String> parts = new ArrayList<>();
-    nodes.forEach((id, those) -> parts.add(id + " on " + String.join(", ", those)));
-    notes
-        .of("images")
-        .on(leader)
-        .about("service", image.service)
-        .warning(
-            FindingCode.IMAGES_DIFFER,
-            "image %s of service %s is not the same on all nodes: %s"
-                .formatted(image.name, image.service, String.join("; ", parts)),
-            ("run `meshctl service update --image %1$s@sha256:DIGEST %2$s`, or run `docker"
-                    + " pull %1$s` on these nodes and then `meshctl service update --force %2$s`")
-                .formatted(image.name, image.service));
-  }
-
-  /** A note only: the client may be deployed later, or be a container that runs now and then. */
-  private void checkRules(NodeRecord leader) {
-    PolicyCompiler.unmatched(state)
-        .forEach(
-            (service, rules) ->
-                notes
-                    .of("policy")
-                    .on(leader)
-                    .about("service", service)
-                    .note(
-                        FindingCode.RULE_UNMATCHED,
-                        "allow-from of service %s has rules that match nothing on its networks: %s"
-                            .formatted(service, String.join(", ", rules)),
-                        "correct the name, or attach the client to a network of " + service));
   }
 }

@@ -17,19 +17,8 @@ import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.observe.doctor.access.AccessFindings;
-import io.meshd.daemon.observe.doctor.access.RuleFindings;
-import io.meshd.daemon.observe.doctor.access.SocketFindings;
-import io.meshd.daemon.observe.doctor.access.SourceFindings;
 import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
-import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
-import io.meshd.daemon.observe.doctor.cluster.PayloadFindings;
-import io.meshd.daemon.observe.doctor.cluster.SchedulerFindings;
-import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
-import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
-import io.meshd.daemon.observe.doctor.cluster.SubnetFindings;
-import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.observe.doctor.peers.LinkFindings;
@@ -41,7 +30,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -83,13 +71,22 @@ public final class DoctorRoutes {
   private final NodeCall.Document<Optional<String>, Checkup> nodes;
   private final WhileActive<SelfExamination> here;
   private final Supplier<String> hostname;
+  private final KnownFindings known;
   private final Clock clock;
+
+  /** Makes the list of findings that need no probes. */
+  @FunctionalInterface
+  public interface KnownFindings {
+    List<Checkups.Finding> read() throws InterruptedException;
+  }
 
   public DoctorRoutes(
       ClusterAccess cluster,
       WhileActive<SelfExamination> here,
+      KnownFindings known,
       Supplier<String> hostname,
       Clock clock) {
+    this.known = known;
     this.cluster = cluster;
     nodes =
         new NodeCall.Document<>(
@@ -182,20 +179,7 @@ public final class DoctorRoutes {
                 links,
                 clock)
             .run();
-    List<Checkups.Finding> findings = new ArrayList<>(examined.findings());
-    findings.addAll(
-        SchedulerFindings.of(
-            hostname.get(), cluster.control().schedulingProblems(), proposer.state()));
-    findings.addAll(ServiceCheck.of(hostname.get(), proposer.state(), clock.instant()));
-    findings.addAll(StartOrderFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(VolumeFindings.of(hostname.get(), proposer.state(), clock.instant()));
-    findings.addAll(ComposeFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(PayloadFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(SocketFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(SourceFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
-    findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));
+    List<Checkups.Finding> findings = ProbedFindings.combine(examined.findings(), known.read());
     findings.sort(Comparator.comparing(Checkups.Finding::node));
     exchange.respond(200, new Checkup(examined.nodes(), FindingGroups.merge(findings)));
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.metrics;
 
+import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.command.CommitTimes;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -28,6 +29,7 @@ public record MetricsSnapshot(
    * @param leads whether it leads the managers, and so also shows the cluster's metrics
    * @param gossip null before there is a state
    * @param log null for a worker or a locked manager
+   * @param findings of the cluster; empty unless it leads
    */
   public record Node(
       String id,
@@ -38,7 +40,8 @@ public record MetricsSnapshot(
       PassStatus passes,
       Mesh.@Nullable Gossip gossip,
       @Nullable Log log,
-      Certificate certificate) {}
+      Certificate certificate,
+      List<Finding> findings) {}
 
   /** The times of the node's certificate; {@code renewal} is in the past while renewals fail. */
   public record Certificate(Instant renewal, Instant expiry) {}

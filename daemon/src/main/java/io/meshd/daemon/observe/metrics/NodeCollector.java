@@ -1,5 +1,7 @@
 package io.meshd.daemon.observe.metrics;
 
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
 import io.meshd.api.Mesh;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.CommitTimes;
@@ -166,7 +168,28 @@ final class NodeCollector implements MultiCollector {
             Map.Entry::getValue);
         services(ServiceCondition.all(state, Instant.now()));
         networks(AddressUsage.capacities(state));
+        findings(now.findings());
       }
+    }
+
+    private void findings(List<Finding> findings) {
+      Map<Labels, Integer> counts = new LinkedHashMap<>();
+      for (Result result : List.of(Result.NOTE, Result.WARNING, Result.ERROR)) {
+        counts.put(Labels.of("result", result.word(), "code", "", "subject", ""), 0);
+      }
+      for (Finding one : findings) {
+        Labels labels =
+            Labels.of("result", one.result().word(), "code", one.code(), "subject", one.subject());
+        counts.merge(labels, one.count(), Integer::sum);
+      }
+      gauges(
+          "meshd_cluster_findings",
+          "Errors, warnings and notes that the dashboard and doctor show. Each result also has a"
+              + " series without code and subject, which is 0."
+              + LEADER_ONLY,
+          counts.entrySet(),
+          Map.Entry::getKey,
+          Map.Entry::getValue);
     }
 
     private void services(List<ServiceCondition> services) {

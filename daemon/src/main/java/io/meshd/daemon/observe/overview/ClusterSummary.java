@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 /** Combines the state with the nodes' readings into an overview. Pure. */
 final class ClusterSummary {
 
+  private final ClusterView view;
+  private final Verdicts verdicts;
   private final ClusterState state;
   private final Map<String, LastReading<Reading>> lastReadings;
 
@@ -77,11 +79,11 @@ final class ClusterSummary {
   private final List<Drop> denied = new ArrayList<>();
   private final Map<String, List<Protection>> protections;
 
-  /** {@code lastReadings}: by node ID. */
-  ClusterSummary(
-      ClusterState state, Map<String, LastReading<Reading>> lastReadings, Protections protections) {
-    this.state = state;
-    this.lastReadings = lastReadings;
+  ClusterSummary(ClusterView view, Protections protections) {
+    this.view = view;
+    state = view.state();
+    lastReadings = view.readings();
+    verdicts = new Verdicts(view);
     this.protections = protections.of(state);
     state.tasks().values().forEach(this::add);
     state.endpoints().values().forEach(endpoint -> countAttached(endpoint.attachment()));
@@ -120,7 +122,7 @@ final class ClusterSummary {
           task,
           BinaryOperator.maxBy(Comparator.comparing(TaskRecord::createdAt)));
     }
-    if (task.status().started()) {
+    if (task.status().started() && !verdicts.isUnknown(task)) {
       startedTasks.merge(task.nodeId(), 1, Integer::sum);
     }
     if (task.reachable()) {
@@ -177,12 +179,14 @@ final class ClusterSummary {
         state.clusterId(),
         state.version(),
         sorted(state.nodes().values(), NodeRecord::hostname).map(n -> node(n, leader)).toList(),
-        new NodeLinks(state, lastReadings).edges(),
+        new NodeLinks(state, lastReadings).edges(verdicts),
         sorted(state.networks().values(), NetworkRecord::name).map(this::network).toList(),
         sorted(state.services().values(), ServiceRecord::name).map(this::service).toList(),
         events,
         NodeReading.newest(denied, unixMillis),
-        map());
+        map(),
+        view.findings(),
+        view.staleMillis());
   }
 
   private Overviews.ServiceMap map() {
@@ -224,7 +228,8 @@ final class ClusterSummary {
         last.silent(),
         reading == null ? null : last.ageMillis(),
         startedTasks.getOrDefault(node.id(), 0),
-        reading == null ? Map.of() : reading.counters());
+        reading == null ? Map.of() : reading.counters(),
+        verdicts.ofNode(node, last.silent() == null));
   }
 
   private Network network(NetworkRecord network) {
@@ -251,6 +256,10 @@ final class ClusterSummary {
         .filter(endpoint -> service.id().equals(endpoint.serviceId()))
         .forEach(endpoint -> backends.add(backend(endpoint, balancing)));
     boolean global = ServiceSpecs.global(service.spec());
+    long running =
+        shown.stream().filter(task -> task.serving() && !verdicts.isUnknown(task)).count();
+    boolean runs =
+        backends.stream().anyMatch(one -> one.result() != null && !one.result().faulty());
     return new Service(
         service.id(),
         service.name(),
@@ -259,19 +268,20 @@ final class ClusterSummary {
         global || ServiceSpecs.job(service.spec())
             ? shown.stream().filter(task -> task.desiredState() == TaskState.RUNNING).count()
             : ServiceSpecs.replicas(service.spec()),
-        shown.stream().filter(TaskRecord::serving).count(),
+        running,
         ServiceSpecs.networks(service.spec()).stream()
             .map(network -> state.networks().get(network.target()))
             .filter(Objects::nonNull)
             .map(NetworkRecord::name)
             .toList(),
         service.updateStatus() == null ? null : service.updateStatus().state(),
-        service.ports().stream().flatMap(this::rows).toList(),
+        service.ports().stream().flatMap(port -> rows(service, port, runs)).toList(),
         backends,
         protections.get(service.name()),
         service.spec().labels() == null
             ? null
-            : service.spec().labels().get(SpecOutline.STACK_LABEL));
+            : service.spec().labels().get(SpecOutline.STACK_LABEL),
+        verdicts.ofService(service, runs));
   }
 
   /**
@@ -316,19 +326,30 @@ final class ClusterSummary {
   }
 
   /** A port has a row for each of its floating addresses. */
-  private Stream<Port> rows(Services.PortConfig port) {
+  private Stream<Port> rows(ServiceRecord service, Services.PortConfig port, boolean runs) {
     List<String> floating = FloatingIps.of(port);
     if (!floating.isEmpty()) {
       return floating.stream()
-          .map(address -> port(port, FloatingIps.portName(address, port), holders.get(address)));
+          .map(address -> port(service, port, FloatingIps.portName(address, port), address, runs));
     }
     int published = ServiceSpecs.publishedPort(port);
     String number = (published == 0 ? "*" : published) + "/" + ServiceSpecs.protocol(port);
     return Stream.of(
-        port(port, port.hostIp() == null ? number : port.hostIp() + ":" + number, null));
+        port(
+            service,
+            port,
+            port.hostIp() == null ? number : port.hostIp() + ":" + number,
+            null,
+            runs));
   }
 
-  private Port port(Services.PortConfig port, String name, @Nullable Set<String> heldBy) {
+  private Port port(
+      ServiceRecord service,
+      Services.PortConfig port,
+      String name,
+      @Nullable String floating,
+      boolean runs) {
+    Set<String> heldBy = floating == null ? null : holders.get(floating);
     boolean host = ServiceSpecs.host(port);
     Map<String, Set<String>> problems = host ? null : failing.get(name);
     return new Port(
@@ -342,7 +363,8 @@ final class ClusterSummary {
             ? null
             : problems.entrySet().stream()
                 .map(each -> new Overviews.PortFault(each.getKey(), List.copyOf(each.getValue())))
-                .toList());
+                .toList(),
+        verdicts.ofPort(service, name, floating, runs));
   }
 
   private BackendSummary backend(TaskRecord task, Services.Balancing balancing) {
@@ -351,7 +373,7 @@ final class ClusterSummary {
         task.id(),
         task.shortName(state.nodes()),
         task.nodeId(),
-        task.draining() ? "draining" : task.status().shown().word(),
+        stateOf(task),
         task.status().timestamp(),
         task.serving() && node != null && node.up(),
         task.attachments().stream().map(Attachment::address).toList(),
@@ -360,7 +382,18 @@ final class ClusterSummary {
         ejected.getOrDefault(task.id(), 0),
         task.status().err() != null || task.serving() || task.draining()
             ? task.status().err()
-            : lastFailure(task));
+            : lastFailure(task),
+        verdicts.ofTask(task, ejected.getOrDefault(task.id(), 0) > 0));
+  }
+
+  private String stateOf(TaskRecord task) {
+    if (verdicts.isUnknown(task)) {
+      return "unknown";
+    }
+    if (verdicts.isPaused(task)) {
+      return "paused";
+    }
+    return task.draining() ? "draining" : task.status().shown().word();
   }
 
   /** Why the task before this one in its slot has failed, or null. */
@@ -384,7 +417,8 @@ final class ClusterSummary {
         weight(balancing, node),
         loads.getOrDefault(endpoint.id(), Load.NONE),
         ejected.getOrDefault(endpoint.id(), 0),
-        null);
+        null,
+        verdicts.ofEndpoint(node != null && node.up()));
   }
 
   private static int weight(Services.Balancing balancing, @Nullable NodeRecord node) {

@@ -29,7 +29,7 @@ final class NodeLinks {
   }
 
   /** Each pair once, the lower ID first. */
-  List<Edge> edges() {
+  List<Edge> edges(Verdicts verdicts) {
     // A node that left and joined again has two records, of which the old one stays down.
     Map<String, NodeRecord> vteps =
         state.nodes().values().stream()
@@ -55,7 +55,19 @@ final class NodeLinks {
             }
           }
         });
-    return List.copyOf(edges.values());
+    return edges.values().stream().map(edge -> judged(edge, verdicts)).toList();
+  }
+
+  private static Edge judged(Edge edge, Verdicts verdicts) {
+    boolean alive = edge.state().equals("alive") && edge.roundTripMicros() != null;
+    return new Edge(
+        edge.a(),
+        edge.b(),
+        edge.state(),
+        edge.roundTripMicros(),
+        edge.loss(),
+        edge.mtu(),
+        verdicts.ofLink(edge.a(), edge.b(), alive));
   }
 
   private static Edge edge(String from, Member member, @Nullable Path path) {
@@ -67,7 +79,8 @@ final class NodeLinks {
         member.state(),
         roundTrip == null ? member.roundTripMicros() : roundTrip,
         path == null ? null : path.loss(),
-        path == null ? null : path.mtu());
+        path == null ? null : path.mtu(),
+        null);
   }
 
   private static Edge worse(Edge a, Edge b) {
@@ -77,7 +90,8 @@ final class NodeLinks {
         STATES.indexOf(a.state()) < STATES.indexOf(b.state()) ? b.state() : a.state(),
         most(a.roundTripMicros(), b.roundTripMicros(), 1),
         most(a.loss(), b.loss(), 1),
-        most(a.mtu(), b.mtu(), -1));
+        most(a.mtu(), b.mtu(), -1),
+        null);
   }
 
   /** The larger known value, or with a sign of -1 the smaller. */

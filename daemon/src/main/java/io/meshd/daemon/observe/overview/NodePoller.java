@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.overview;
 
+import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.state.ClusterState;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -64,11 +66,26 @@ final class NodePoller<R> {
     return heard;
   }
 
+  /** Why nodes do not respond, by ID. One that is merely late for this round is not among them. */
+  Map<String, Throwable> failures() {
+    Map<String, Throwable> all = new HashMap<>();
+    nodes.forEach((id, node) -> node.failure().ifPresent(failure -> all.put(id, failure)));
+    return all;
+  }
+
   private final class PolledNode {
     private boolean pending;
     private @Nullable R reading;
-    private @Nullable String problem;
+    private @Nullable Exception problem;
     private long readingNanos;
+    private long askedNanos;
+
+    synchronized Optional<Throwable> failure() {
+      boolean overdue =
+          pending && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - askedNanos) > BUSY_MILLIS;
+      return Optional.ofNullable(
+          problem == null && overdue ? new BusyNodeException("no response") : problem);
+    }
 
     synchronized boolean isOld() {
       return problem == null && (reading == null || age() > BUSY_MILLIS);
@@ -85,6 +102,7 @@ final class NodePoller<R> {
         return;
       }
       pending = true;
+      askedNanos = System.nanoTime();
       Thread.ofVirtual().name("overview").start(() -> run(node, answers));
     }
 
@@ -92,7 +110,7 @@ final class NodePoller<R> {
       try {
         complete(source.ask(node), null);
       } catch (IOException | RuntimeException e) {
-        complete(null, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        complete(null, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } finally {
@@ -100,7 +118,7 @@ final class NodePoller<R> {
       }
     }
 
-    private synchronized void complete(@Nullable R answer, @Nullable String failure) {
+    private synchronized void complete(@Nullable R answer, @Nullable Exception failure) {
       pending = false;
       problem = failure;
       if (answer != null) {
@@ -111,7 +129,13 @@ final class NodePoller<R> {
 
     /** {@code gone}: why the node was not asked, or null. */
     synchronized LastReading<R> lastReading(@Nullable String gone) {
-      String silent = gone == null ? problem : gone;
+      if (gone != null) {
+        problem = null; // it says nothing about the node after its return
+      }
+      String silent =
+          problem == null
+              ? gone
+              : Objects.requireNonNullElse(problem.getMessage(), problem.toString());
       if (silent == null && isOld()) {
         silent = "not responding";
       }

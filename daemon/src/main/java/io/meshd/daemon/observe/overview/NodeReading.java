@@ -53,7 +53,8 @@ public final class NodeReading {
       Map<String, Long> counters,
       List<FloatingStatus> floating,
       List<Drop> denials,
-      List<Overviews.Link> links) {
+      List<Overviews.Link> links,
+      Overviews.Observed observed) {
     return new Reading(
         gossip == null
             ? List.of()
@@ -67,7 +68,8 @@ public final class NodeReading {
         floating.stream()
             .collect(Collectors.toMap(FloatingStatus::address, FloatingStatus::holders)),
         newest(denials, System.currentTimeMillis()),
-        links);
+        links,
+        observed);
   }
 
   /** The denials that an overview shows, newest first. */

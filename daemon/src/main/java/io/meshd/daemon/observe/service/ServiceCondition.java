@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.service;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -13,6 +14,8 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,19 @@ public record ServiceCondition(
                 new Replicas(state, service, tasks.getOrDefault(service.id(), List.of()), now)
                     .judge(writers))
         .toList();
+  }
+
+  /** The names of the services with a task that takes new connections. */
+  public static Set<String> withTasks(ClusterState state) {
+    return state.tasks().values().stream()
+        .filter(task -> task.serving() && !isAvoided(state.nodes().get(task.nodeId())))
+        .map(TaskRecord::serviceName)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether traffic avoids a node's tasks. Those of a locked or restarting node still serve. */
+  public static boolean isAvoided(@Nullable NodeRecord node) {
+    return node != null && (node.lost() || node.stopped());
   }
 
   /** Whether replicas are missing and none is ready. A job has no clients that would notice. */

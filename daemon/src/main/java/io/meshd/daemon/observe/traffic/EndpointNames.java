@@ -27,6 +27,9 @@ final class EndpointNames {
   /** By network ID and address, IPv4 and IPv6. */
   private final Map<String, String> byAddress = new HashMap<>();
 
+  /** By the names of services and of their tasks. */
+  private final Map<String, String> services = new HashMap<>();
+
   private final Map<Integer, NetworkRecord> byVni = new HashMap<>();
   private final Map<String, String> byNodeAddress = new HashMap<>();
 
@@ -47,6 +50,7 @@ final class EndpointNames {
     }
     state = newest;
     byAddress.clear();
+    services.clear();
     byVni.clear();
     byNodeAddress.clear();
     byIngressAddress.clear();
@@ -57,6 +61,7 @@ final class EndpointNames {
       }
     }
     for (ServiceRecord service : state.services().values()) {
+      services.put(service.name(), service.name());
       for (Services.VirtualIp virtual : service.virtualIps()) {
         String address = virtual.addr();
         if (address != null && virtual.networkId() != null) {
@@ -76,6 +81,7 @@ final class EndpointNames {
     }
     for (TaskRecord task : state.tasks().values()) {
       if (task.reachable() || task.draining()) {
+        services.put(task.name(), task.serviceName());
         task.attachments().forEach(attachment -> put(attachment, task.name()));
       }
     }
@@ -121,6 +127,11 @@ final class EndpointNames {
             : byAddress.getOrDefault(network.id() + "/" + address, byIngressAddress.get(address)),
         address,
         port);
+  }
+
+  /** The service with that virtual IP or task address; null for any other address. */
+  @Nullable String service(int vni, String address) {
+    return services.get(end(vni, address, 0).name());
   }
 
   /** An address outside the networks, with its name if it is a node's. */

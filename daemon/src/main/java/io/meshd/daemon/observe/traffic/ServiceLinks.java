@@ -110,9 +110,8 @@ record ServiceLinks(EndpointNames names, Dataplane dataplane) {
     }
   }
 
-  /** Over either IP version; see {@link VirtualFlow#protocol}. */
   private static boolean isTcp(Target target) {
-    return target.protocol % 128 == 6;
+    return ClientAttempts.isTcp(target.protocol);
   }
 
   /** The service of a task, or else the name itself. */

@@ -43,7 +43,7 @@ public record StateLimit(long bytes, String remedy) {
     StateLimit lowest =
         new StateLimit(
             Objects.requireNonNullElse(setting, SwarmSettings.DEFAULT_STATE_LIMIT),
-            "raise the limit with `meshctl swarm update --state-limit`");
+            "raise the limit with `meshctl swarm update --state-limit SIZE`");
     for (NodeRecord node : state.presentNodes()) {
       if (capacity(node.description(), node.manager()) < lowest.bytes) {
         lowest = of(node.description(), node.manager());

@@ -12,12 +12,15 @@ import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.observe.doctor.ClockSkew.Reading;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.findings.ClusterFindings;
+import io.meshd.daemon.observe.findings.Incidents;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.ConnectException;
 import java.time.Clock;
 import java.time.Instant;
@@ -54,7 +57,14 @@ class ClusterCheckupTest {
                     .collect(Collectors.toSet()),
             RoundTrip.NONE,
             clock);
-    return checkup.run().findings().stream().filter(f -> f.result().faulty()).toList();
+    return ProbedFindings.combine(
+            checkup.run().findings(),
+            new ClusterFindings(
+                    "host1", cluster.state(), Map.of(), Map.of(), Instant.parse(TestCluster.AT))
+                .withLeader(Map.of(), new Incidents()))
+        .stream()
+        .filter(f -> f.result().faulty() && !f.check().equals("services"))
+        .toList();
   }
 
   private Checkup examined(NodeRecord node, String unreachable) throws IOException {
@@ -75,6 +85,23 @@ class ClusterCheckupTest {
     assertEquals("host3", only.node());
     assertEquals(Result.ERROR, only.result());
     assertTrue(only.text().endsWith("connection refused"), only.text());
+  }
+
+  @Test
+  void downNodeIsReportedOnceWithCauseServicesAndRemoval() throws InterruptedException {
+    service("web", "web:1");
+    runs("web", "n3", "sha256:aaaa");
+    cluster.status(3, NodeRecord.NodeState.DOWN);
+    Finding only = only(faults(Map.of(), "n3"), "nodes");
+    assertTrue(only.text().endsWith("connection refused; it ran tasks of web"), only.text());
+    assertTrue(String.valueOf(only.mend()).endsWith("run `meshctl node rm n3`"), only.mend());
+  }
+
+  @Test
+  void lackOfEphemeralPortsIsNotBlamedOnAFirewall() throws InterruptedException {
+    failure = new IOException("node host3", new BindException("Cannot assign requested address"));
+    Finding only = only(faults(Map.of(), "n3"), "limits");
+    assertEquals("host1 source_ports_exhausted", only.node() + " " + only.code());
   }
 
   @Test

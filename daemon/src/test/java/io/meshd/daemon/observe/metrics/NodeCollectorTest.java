@@ -33,7 +33,8 @@ class NodeCollectorTest {
             new PassStatus(1, 0, 1, 1),
             null,
             null,
-            CERTIFICATE);
+            CERTIFICATE,
+            List.of());
     NodeCollector collector =
         new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node));
     assertEquals(List.of("failing"), services(collector, "meshd_port_backends"));
@@ -67,7 +68,8 @@ class NodeCollectorTest {
             new PassStatus(1, 0, 1, 1),
             null,
             null,
-            CERTIFICATE);
+            CERTIFICATE,
+            List.of());
     assertEquals(
         List.of(1000.0, 400.0),
         new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node))
@@ -90,7 +92,8 @@ class NodeCollectorTest {
             new PassStatus(1, 0, 1, 1),
             null,
             null,
-            CERTIFICATE);
+            CERTIFICATE,
+            List.of());
     return new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), leader))
         .collect().stream()
             .filter(snapshot -> snapshot.getMetadata().getName().equals("meshd_cluster_tasks"))

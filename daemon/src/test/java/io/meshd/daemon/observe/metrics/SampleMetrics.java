@@ -63,7 +63,8 @@ public final class SampleMetrics {
         new MetricsSnapshot.Log(
             new LogStatus(1, 1, 1, 1, true, true, 1),
             new CommitTimes.Reading(new double[] {Double.POSITIVE_INFINITY}, new long[1], 0)),
-        new MetricsSnapshot.Certificate(Instant.EPOCH, Instant.EPOCH));
+        new MetricsSnapshot.Certificate(Instant.EPOCH, Instant.EPOCH),
+        List.of());
   }
 
   private static MetricSnapshot of(CounterFamilies.Family family) {

@@ -3,9 +3,13 @@ package io.meshd.daemon.observe.overview;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
+import io.meshd.api.Json;
 import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.Edge;
@@ -19,25 +23,32 @@ import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Overviews.Service;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.observe.findings.ClusterFindings;
+import io.meshd.daemon.observe.findings.Incidents;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterSummaryTest {
   private final TestCluster cluster = TestCluster.of(3);
 
   private static Reading reading(List<Member> members, List<Path> paths, List<BackendReading> of) {
     return new Reading(
-        members, paths, List.of(), of, Map.of("dropped.spoofed_ip", 2L), null, null, null);
+        members, paths, List.of(), of, Map.of("dropped.spoofed_ip", 2L), null, null, null, null);
   }
 
   private static LastReading<Reading> fresh(Reading reading) {
@@ -45,8 +56,72 @@ class ClusterSummaryTest {
   }
 
   private Overview overview(Map<String, LastReading<Reading>> heard) {
-    return new ClusterSummary(cluster.state(), heard, new Protections())
-        .of("n1", "192.0.2.1:2377", List.of(), 0);
+    return overview(heard, null);
+  }
+
+  private Overview overview(Map<String, LastReading<Reading>> heard, @Nullable Long staleMillis) {
+    ClusterState state = cluster.state();
+    ClusterFindings list =
+        new ClusterFindings(
+            "host1", state, Map.of(), Map.of(), Instant.parse(TestCluster.AT).plusSeconds(60));
+    List<Finding> findings =
+        staleMillis == null
+            ? list.withLeader(Map.of(), new Incidents())
+            : list.withoutLeader(state);
+    ClusterView view = new ClusterView(state, state, heard, findings, staleMillis);
+    return new ClusterSummary(view, new Protections()).of("n1", "192.0.2.1:2377", List.of(), 0);
+  }
+
+  private void runOnSecondNode() {
+    cluster.done(TestCluster.createNetwork("net", "front"));
+    cluster.done(TestCluster.createService("svc", TestCluster.spec("web", 1, "front")));
+    cluster.tasks("svc", "n2", "t1");
+    cluster.report(TaskState.RUNNING, "t1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SILENT, unknown, 0",
+    "FAILED, unknown, 0",
+    "STOPPED, unknown, 0",
+    "LOCKED, running, 1",
+    ", running, 1" // meshd restarts
+  })
+  void taskIsUnknownOnlyIfTrafficAvoidsItsNode(
+      @Nullable NodeCondition condition, String shown, int running) {
+    runOnSecondNode();
+    cluster.done(
+        condition == null
+            ? new Command.SetNodeStatus(TestCluster.AT, "n2", NodeState.DISCONNECTED, null)
+            : new Command.SetNodeStatus(TestCluster.AT, "n2", condition.state(), condition.text()));
+    Overview overview = overview(Map.of());
+    Service web = overview.services().getFirst();
+    assertEquals(shown, web.backends().getFirst().state());
+    assertEquals(running, web.running());
+    assertEquals(running, overview.nodes().get(1).tasks());
+    assertEquals(Result.ERROR, overview.nodes().get(1).result());
+  }
+
+  @Test
+  void nothingIsOkWithoutLeader() {
+    runOnSecondNode();
+    var heard =
+        Map.of("n2", fresh(reading(List.of(new Member("n1", "alive", 1L)), List.of(), List.of())));
+    String ok = "\"Result\":\"ok\"";
+    assertEquals(
+        4, Json.text(overview(heard)).split(ok, -1).length - 1, "node, link, service, task");
+    Overview stale = overview(heard, 5000L);
+    assertFalse(Json.text(stale).contains(ok));
+    assertEquals("no_leader", requireNonNull(stale.findings()).getFirst().code());
+  }
+
+  @Test
+  void completedTaskIsNoProblem() {
+    runOnSecondNode();
+    cluster.report(TaskState.COMPLETE, "t1");
+    Overview overview = overview(Map.of());
+    assertEquals(List.of(), overview.findings());
+    assertNull(overview.services().getFirst().result());
   }
 
   @Test
@@ -63,8 +138,8 @@ class ClusterSummaryTest {
             List.of());
     assertEquals(
         List.of(
-            new Edge("n1", "n2", "alive", 600L, 0.25, 1400),
-            new Edge("n1", "n3", "suspect", null, null, null)),
+            new Edge("n1", "n2", "alive", 600L, 0.25, 1400, Result.OK),
+            new Edge("n1", "n3", "suspect", null, null, null, null)),
         overview(Map.of("n1", fresh(one), "n2", fresh(two))).edges());
   }
 
@@ -89,7 +164,7 @@ class ClusterSummaryTest {
             List.of(new Path("192.0.2.2", 1500, 400L, 0.0)),
             List.of());
     assertEquals(
-        List.of(new Edge("n1", "n2", "alive", 400L, 0.0, 1500)),
+        List.of(new Edge("n1", "n2", "alive", 400L, 0.0, 1500, Result.OK)),
         overview(Map.of("n1", fresh(one))).edges());
   }
 
@@ -108,7 +183,7 @@ class ClusterSummaryTest {
   private static LastReading<Reading> with(Link link) {
     return fresh(
         new Reading(
-            List.of(), List.of(), List.of(), List.of(), Map.of(), null, null, List.of(link)));
+            List.of(), List.of(), List.of(), List.of(), Map.of(), null, null, List.of(link), null));
   }
 
   @Test
@@ -232,6 +307,7 @@ class ClusterSummaryTest {
               assertEquals("connection refused", requireNonNull(heard.get("n2")).silent());
               assertEquals("not responding", requireNonNull(heard.get("n3")).silent());
               assertEquals(1, asked.get());
+              assertTrue(readings.failures().containsKey("n2"));
             });
     never.countDown();
   }

@@ -97,7 +97,7 @@ final class StateLimitTest {
     assertEquals(
         "the cluster state is limited to 1 MiB; it uses 0.9 MiB, and this change adds 1.1 MiB:"
             + " remove unused configs, secrets or services, lower --task-history-limit, or raise"
-            + " the limit with `meshctl swarm update --state-limit`",
+            + " the limit with `meshctl swarm update --state-limit SIZE`",
         refusal(config("large", 9)));
     refusal(config("c7", 1));
     passes(new Command.RemovePayload(AT, PayloadKind.CONFIG, "c0"));

@@ -8,6 +8,7 @@ import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.network.forwarding.ForeignClients;
+import io.meshd.daemon.network.forwarding.PolicyCompiler;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
@@ -45,8 +46,8 @@ public final class RuleFindings {
             .error(
                 FindingCode.RULE_UNSUPPORTED,
                 rule + ", which this node's meshd is too old to enforce",
-                "upgrade meshd, then run meshctl node update --availability active "
-                    + node.hostname());
+                "upgrade meshd, then run `meshctl node update --availability active %s`"
+                    .formatted(node.hostname()));
       }
     }
     ForeignClients foreign = new ForeignClients(state);
@@ -87,6 +88,22 @@ public final class RuleFindings {
     return notes.findings();
   }
 
+  /** A note only: the client may be deployed later, or be a container that runs now and then. */
+  public static List<Finding> unmatched(String leader, ClusterState state) {
+    Notes notes = new Notes(leader, "policy");
+    PolicyCompiler.unmatched(state)
+        .forEach(
+            (service, rules) ->
+                notes
+                    .about("service", service)
+                    .note(
+                        FindingCode.RULE_UNMATCHED,
+                        "allow-from of service %s has rules that match nothing on its networks: %s"
+                            .formatted(service, String.join(", ", rules)),
+                        "correct the name, or attach the client to a network of " + service));
+    return notes.findings();
+  }
+
   private static void mistyped(
       String owner, @Nullable Map<String, String> labels, String fix, Notes notes) {
     LabelKeys.wrongPrefixes(labels)
@@ -120,7 +137,7 @@ public final class RuleFindings {
                         FindingCode.LABEL_IGNORED,
                         "service %s: label %s has no effect until the next update"
                             .formatted(name, key),
-                        "run meshctl service update " + name));
+                        "run `meshctl service update %s`".formatted(name)));
   }
 
   private static boolean isDefault(ServiceLabels.Assignment label) {

@@ -44,14 +44,19 @@ public final class TcpProbe {
       List<NodeRecord> nodes, ToIntFunction<NodeRecord> port, RoundTrip links)
       throws InterruptedException {
     Set<NodeRecord> accepting = new HashSet<>();
-    Duration limit = links.extend(LIMIT, 1).plus(MARGIN);
-    for (var answer :
-        NodeRequests.ask(
-            nodes, limit, node -> connect(node.address(), port.applyAsInt(node), links))) {
+    for (var answer : probe(nodes, port, links)) {
       if (answer.answer() != null) {
         accepting.add(answer.target());
       }
     }
     return accepting;
+  }
+
+  public static List<NodeRequests.Answer<NodeRecord, Boolean>> probe(
+      List<NodeRecord> nodes, ToIntFunction<NodeRecord> port, RoundTrip links)
+      throws InterruptedException {
+    Duration limit = links.extend(LIMIT, 1).plus(MARGIN);
+    return NodeRequests.ask(
+        nodes, limit, node -> connect(node.address(), port.applyAsInt(node), links));
   }
 }

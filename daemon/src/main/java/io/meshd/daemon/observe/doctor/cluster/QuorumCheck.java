@@ -7,6 +7,7 @@ import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import java.time.Duration;
 import java.util.List;
@@ -24,18 +25,27 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
 
   @Override
   public void run(Notes notes) throws InterruptedException {
-    if (!isWorker() && managers().size() == 2) {
+    if (!isWorker()) {
+      noteTwoManagers(here.state(), notes);
+    }
+    if (here.alone() && isLeaderless()) {
+      reportNoLeader(isWorker(), notes);
+    }
+  }
+
+  public static void noteTwoManagers(ClusterState state, Notes notes) {
+    if (state.nodes().values().stream().filter(NodeRecord::manager).count() == 2) {
       notes.note(
           FindingCode.TWO_MANAGERS,
           "the swarm has two managers, and loses its quorum if either fails",
-          "promote a third node (`meshctl node promote`), or demote one of the two");
+          "promote a third node (`meshctl node promote NODE`), or demote one of the two");
     }
-    if (!here.alone() || !isLeaderless()) {
-      return;
-    }
+  }
+
+  public static void reportNoLeader(boolean worker, Notes notes) {
     notes.error(
         FindingCode.NO_LEADER,
-        isWorker()
+        worker
             ? "no manager responds that knows a leader: the swarm has lost its quorum, or this node cannot reach it"
             : "this manager knows no leader: the swarm has lost its quorum, or this manager cannot take part in it",
         "more than half of the managers must be running, unlocked, able to write to their disks,"

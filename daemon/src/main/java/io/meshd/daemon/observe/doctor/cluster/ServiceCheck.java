@@ -62,9 +62,9 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
    * The state stands still, so only gossip tells which tasks are left, and no gap will close by
    * itself. Only services without any ready task are reported.
    *
-   * @param live as {@link CheckContext#live}
+   * @param live the state as gossip corrects it
    */
-  static void judgeWithoutLeader(ClusterState live, Notes notes) {
+  public static void judgeWithoutLeader(ClusterState live, Notes notes) {
     for (ServiceCondition condition : ServiceCondition.all(live, Instant.now())) {
       if (lacksAllTasks(condition)) {
         notes
@@ -161,9 +161,10 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           FindingCode.UPDATE_PAUSED,
           "service %s: its %s is paused (%s)"
               .formatted(name, rollback ? "rollback" : "update", update.message()),
-          "%scorrect the service with `meshctl service update`%s"
+          "%scorrect the service with `meshctl service update OPTIONS %s`%s"
               .formatted(
                   noImage == null ? "see " + tasks + "; then " : "",
+                  name,
                   rollback || noImage != null || !undoable
                       ? ""
                       : ", or run `meshctl service rollback " + name + "`"));

@@ -49,7 +49,7 @@ public final class SubnetFindings {
                         strict
                             ? "its preserve-strict ports refuse external clients"
                             : "tasks see a stand-in address"),
-                "remove nodes that are gone with `meshctl node rm`, or send clients to other nodes");
+                "remove nodes that are gone with `meshctl node rm NODE`, or send clients to other nodes");
       }
     }
   }

@@ -53,7 +53,7 @@ public record ComposeContainerCheck(ExaminedNode here, Engine engine) implements
                           FindingCode.COMPOSE_CONTAINER,
                           "Compose has made the container %s although its project is deployed as stack %s, so two programs can write to the same data"
                               .formatted(container.name(), stackOf(task)),
-                          "remove it with `docker rm -f %s`, and use `meshctl exec` in place of `docker compose run`"
+                          "remove it with `docker rm -f %s`, and use `meshctl exec SERVICE COMMAND` in place of `docker compose run`"
                               .formatted(container.name())));
     }
   }

@@ -6,6 +6,7 @@ import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.network.ingress.HalfOpenProbe;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
@@ -137,6 +138,10 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
       Map<String, String> hostMode,
       List<NodeRequests.Answer<Integer, Boolean>> answers,
       Notes notes) {
+    if (answers.stream().anyMatch(answer -> EphemeralPorts.lackedFor(answer.error()))) {
+      EphemeralPorts.report(node, notes);
+      return;
+    }
     unreachable(hostMode, answers)
         .forEach(
             (port, problem) ->

@@ -199,7 +199,7 @@ final class TaskPaths {
                               .formatted(task.name, server, overlay.name, problem),
                           "see this node's findings of `fastpath` and `limits`; if there are none,"
                               + " check the task's interfaces and routes, or replace it"
-                              + " (`meshctl service update --force`)");
+                              + " (`meshctl service update --force SERVICE`)");
                 }
               });
         });

@@ -6,6 +6,7 @@ import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Clocks;
+import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
@@ -85,7 +86,9 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
         (node, failed) -> {
           ControlFailure cause = ControlFailure.of(failed, slow.contains(node));
           String text = cause.observation(node) + ": " + failed.failure();
-          if (cause == ControlFailure.HUNG) {
+          if (EphemeralPorts.lackedFor(failed.error())) {
+            EphemeralPorts.report(node, notes);
+          } else if (cause == ControlFailure.HUNG) {
             notes.about(node).warning(FindingCode.PEER_UNRESPONSIVE, text, cause.fix(node, own));
           } else {
             notes.about(node).error(FindingCode.CONTROL_UNREACHABLE, text, cause.fix(node, own));

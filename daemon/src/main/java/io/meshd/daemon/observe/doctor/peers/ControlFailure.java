@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor.peers;
 
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.doctor.check.NodeWords;
 import io.meshd.daemon.state.NodeRecord;
 import java.net.ConnectException;
 import java.util.regex.Pattern;
@@ -60,8 +61,7 @@ public enum ControlFailure {
       case CERTIFICATE ->
           "compare the clocks of both nodes; `meshctl doctor --local` checks a node's certificate";
       case OTHER_NODE ->
-          "if that machine has joined again, %sremove its old entry: `meshctl node rm %s`"
-              .formatted(node.manager() ? "demote and " : "", node.id());
+          "if that machine has joined again, remove its old entry: " + NodeWords.removal(node);
       case SILENT ->
           "allow TCP %d from %s to %s, and check that the node is up"
               .formatted(ControlCheck.portOf(node), from, node.address());

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor.peers;
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
@@ -11,10 +12,10 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -64,11 +65,15 @@ public record GossipCheck(ExaminedNode here, int gossipPort, Members members) im
             .filter(entry -> !entry.getValue().tcp())
             .map(Map.Entry::getKey)
             .toList();
-    Set<NodeRecord> slow = TcpProbe.accepting(withoutStream, _ -> port, links);
+    Map<NodeRecord, NodeRequests.Answer<NodeRecord, Boolean>> probes = new HashMap<>();
+    TcpProbe.probe(withoutStream, _ -> port, links).forEach(one -> probes.put(one.target(), one));
     failed.forEach(
         (node, reach) -> {
           String label = ExaminedNode.label(node);
-          if (slow.contains(node)) {
+          var probe = probes.get(node);
+          if (probe != null && EphemeralPorts.lackedFor(probe.error())) {
+            EphemeralPorts.report(node, notes);
+          } else if (probe != null && probe.answer() != null) {
             notes
                 .about(node)
                 .warning(
@@ -94,7 +99,7 @@ public record GossipCheck(ExaminedNode here, int gossipPort, Members members) im
         });
   }
 
-  private static String fix(int port) {
+  public static String fix(int port) {
     return "allow UDP and TCP %d in both directions between the nodes".formatted(port);
   }
 

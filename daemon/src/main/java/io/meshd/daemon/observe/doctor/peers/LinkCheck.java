@@ -124,29 +124,40 @@ public final class LinkCheck implements Check {
         : await(measurement.result(), deadline, PathQuality.UNKNOWN);
   }
 
+  public static void reportLoss(String self, NodeRecord peer, PathQuality quality, Notes notes) {
+    String fault = quality.isSlow() ? " is slow and loses packets: " : " loses packets: ";
+    notes
+        .of("loss")
+        .about(peer)
+        .warning(FindingCode.PACKET_LOSS, link(self, peer) + fault + quality.describe(), FIX);
+  }
+
+  public static void reportSlow(String self, NodeRecord peer, PathQuality quality, Notes notes) {
+    notes
+        .about(peer)
+        .warning(FindingCode.LINK_SLOW, link(self, peer) + " is slow: " + quality.describe(), FIX);
+  }
+
+  private static String link(String self, NodeRecord peer) {
+    return "the link between %s and %s".formatted(self, peer.hostname());
+  }
+
   @Override
   public void run(Notes notes) throws InterruptedException {
     List<Duration> good = new ArrayList<>();
     for (var each : measurements.entrySet()) {
       NodeRecord node = each.getKey();
       PathQuality quality = qualityOf(node);
-      String link = "the link between %s and %s".formatted(here.hostname(), node.hostname());
       if (quality.isLossy()) {
-        String fault = quality.isSlow() ? " is slow and loses packets: " : " loses packets: ";
-        notes
-            .of("loss")
-            .about(node)
-            .warning(FindingCode.PACKET_LOSS, link + fault + quality.describe(), FIX);
+        reportLoss(here.hostname(), node, quality, notes);
       } else if (quality.isSlow()) {
-        notes
-            .about(node)
-            .warning(FindingCode.LINK_SLOW, link + " is slow: " + quality.describe(), FIX);
+        reportSlow(here.hostname(), node, quality, notes);
       } else if (!each.getValue().result().isDone()) {
         notes
             .about(node)
             .warning(
                 FindingCode.CHECK_FAILED,
-                link + " could not be measured in time",
+                link(here.hostname(), node) + " could not be measured in time",
                 "run `meshctl doctor` again");
       } else if (quality.roundTrip() != null) { // PathCheck reports a silent node
         good.add(quality.roundTrip());

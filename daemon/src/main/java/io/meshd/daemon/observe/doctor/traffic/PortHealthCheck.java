@@ -59,6 +59,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
                 "service %s: %s".formatted(port.service(), problem.text()),
                 fix(
                     problem.cause(),
+                    port.service(),
                     nodes.computeIfAbsent(port.service(), name -> nodesOf(name, state))));
       }
     }
@@ -86,10 +87,12 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
     };
   }
 
-  private static String fix(PortProblem.Cause cause, String nodes) {
+  private static String fix(PortProblem.Cause cause, String service, String nodes) {
     return switch (cause) {
       case NO_SERVER ->
-          "see `meshctl service logs`; the server must listen on 0.0.0.0 at the target port. If it"
+          "see `meshctl service logs "
+              + service
+              + "`; the server must listen on 0.0.0.0 at the target port. If it"
               + " listens only now and then, add the label io.meshd.endpoint-eject=false, which"
               + " keeps the port open";
       case EXHAUSTED ->

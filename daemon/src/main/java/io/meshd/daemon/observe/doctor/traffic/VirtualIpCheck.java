@@ -47,6 +47,7 @@ public record VirtualIpCheck(ClusterState live, Dataplane dataplane) implements 
                 .formatted(service, port),
             "see `meshctl service logs %s`, and whether the clients use the right port;"
                     .formatted(service)
-                + " `meshctl trace` follows a client's connection");
+                + " `meshctl trace CLIENT %s:%s` follows a client's connection"
+                    .formatted(service, port));
   }
 }

@@ -1,0 +1,90 @@
+package io.meshd.daemon.observe.findings;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
+import io.meshd.api.FindingCode;
+import io.meshd.api.Overviews.PortReading;
+import io.meshd.api.Overviews.Reading;
+import io.meshd.daemon.cluster.control.BusyNodeException;
+import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
+import io.meshd.daemon.observe.doctor.check.NodeWords;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Reports the nodes that are not ready or do not respond. doctor's probes find the cause. */
+final class NodeFindings {
+  private static final String FIND_CAUSE = "run `meshctl doctor`, which finds the cause";
+
+  private NodeFindings() {}
+
+  static void report(ClusterState state, Map<String, Throwable> failures, Notes all) {
+    for (NodeRecord node : state.nodes().values()) {
+      Notes notes = all.on(node);
+      String status = NodeWords.status(node) + NodeWords.lostServices(node, state);
+      Throwable failure = failures.get(node.id());
+      if (NodeWords.isAway(node)) {
+        notes.error(FindingCode.NODE_UNREACHABLE, status, NodeWords.awayFix(node));
+      } else if (node.lacksAddress()) {
+        notes.error(FindingCode.ADDRESS_MISSING, status, NodeWords.ADDRESS_FIX);
+      } else if (node.status() == NodeRecord.NodeState.DOWN) {
+        notes.error(
+            FindingCode.NODE_UNREACHABLE,
+            status,
+            FIND_CAUSE + "; if the node is permanently gone, run " + NodeWords.removal(node));
+      } else if (node.status() != NodeRecord.NodeState.READY) {
+        notes.error(
+            node.responds() ? FindingCode.NODE_NOT_READY : FindingCode.NODE_UNREACHABLE,
+            status,
+            FIND_CAUSE);
+      } else if (EphemeralPorts.lackedFor(failure)) {
+        EphemeralPorts.report(node, all);
+      } else if (failure != null) {
+        boolean busy = failure instanceof BusyNodeException;
+        notes.add(
+            busy ? Result.WARNING : Result.ERROR,
+            busy ? FindingCode.PEER_UNRESPONSIVE : FindingCode.NODE_UNREACHABLE,
+            "%s, but it does not respond to requests: %s"
+                .formatted(
+                    status, Objects.requireNonNullElse(failure.getMessage(), failure.toString())),
+            FIND_CAUSE);
+      }
+    }
+  }
+
+  /** A node up to version 0.8 has no findings in its reading, only its ports' problems. */
+  static List<Finding> ofOlderNode(ClusterState state, String nodeId, Reading reading) {
+    Notes all = new Notes(state.hostname(nodeId), "traffic");
+    for (PortReading port : reading.ports()) {
+      if (port.bound() && port.problem() == null) {
+        continue;
+      }
+      Notes notes =
+          state.services().values().stream()
+              .filter(service -> publishes(service, port.port()))
+              .findFirst()
+              .map(all::about)
+              .orElse(all)
+              .port(port.port());
+      if (port.problem() == null) {
+        String text = "another process uses published port " + port.port();
+        notes.of("ports").error(FindingCode.PORT_NOT_BOUND, text, FIND_CAUSE);
+      } else {
+        notes.error(FindingCode.PORT_REACHES_NO_TASK, port.problem(), FIND_CAUSE);
+      }
+    }
+    return all.findings();
+  }
+
+  /** {@code name}: such as 8080/tcp, or 10.0.0.1:8080/tcp. */
+  private static boolean publishes(ServiceRecord service, String name) {
+    return service.ports().stream()
+        .map(port -> ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port))
+        .anyMatch(name.substring(name.lastIndexOf(':') + 1)::equals);
+  }
+}
