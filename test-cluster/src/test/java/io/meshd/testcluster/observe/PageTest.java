@@ -197,8 +197,7 @@ public class PageTest {
         "--label",
         "io.meshd.port.8081.floating-ip=10.99.0.50,10.97.0.1");
     awaitValue("/10.99.0.50:8081.tcp .held by n[123]/.test(" + text("#services") + ")", "true");
-    awaitValue(
-        text("#problems") + ".includes('10.97.0.1:8081/tcp of edge is held by no node')", "true");
+    awaitValue(text("#problems") + ".includes('10.97.0.1')", "true");
   }
 
   @Test

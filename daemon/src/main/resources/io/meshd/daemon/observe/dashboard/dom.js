@@ -53,5 +53,10 @@ export function rows(body, items, keyOf, cellsOf) {
   });
 }
 
+/** Sets a text only if it differs, so that a selection stays and screen readers keep quiet. */
+export function say(made, text) {
+  if (made.textContent !== text) made.textContent = text;
+}
+
 /** A cell with a number. */
 export const number = (text, className = '') => ({ text, className: `n ${className}`.trim() });

@@ -1,20 +1,16 @@
-// The summary at the top of the dashboard: totals and problems.
+// The summary at the top of the dashboard: totals and the daemon's findings.
 
-import { element, keyed } from './dom.js';
+import { element, keyed, say } from './dom.js';
 import { sum } from './rates.js';
-import { bytesPerSecond, count, hasHolderProblem, heldBy, isMeasured, isShort, loss, ofBackend, ofEdge, ofNode, ofService, perSecond, roundTrip } from './words.js';
+import { bytesPerSecond, count, gradeOf, isMeasured, perSecond } from './words.js';
 
-/** Problems listed per kind; the rest are only counted. */
-const MOST_OF_A_KIND = 5;
-
-/** The section that lists the rest of a kind. All other kinds are under services. */
-const PLACES = { nodes: 'nodes', links: 'ways' };
+export const isProblem = (thing) => thing.Result === 'error' || thing.Result === 'warning';
 
 export function glance(list, overview, rates) {
   const { Nodes: nodes, Services: services } = overview;
   const backends = services.flatMap((service) => service.Backends);
-  const well = nodes.filter((node) => ofNode(node) === 'good').length;
-  const short = services.filter((service) => ofService(service) !== 'good').length;
+  const well = nodes.filter((node) => !isProblem(node)).length;
+  const short = services.filter(isProblem).length;
   const wanted = services.reduce((all, service) => all + service.Wanted, 0);
   const running = services.reduce((all, service) => all + service.Running, 0);
   const ofAll = (name) => sum(backends.map((backend) => rates.of(backend.ID, name)));
@@ -23,7 +19,7 @@ export function glance(list, overview, rates) {
   const figures = [
     ['Nodes', `${well} of ${nodes.length}`, well < nodes.length],
     ['Services', short ? `${services.length - short} of ${services.length}` : count(services.length), short > 0],
-    ['Tasks', running < wanted ? `${running} of ${wanted}` : count(running), running < wanted],
+    ['Tasks', running < wanted ? `${running} of ${wanted}` : count(running), running < wanted && short > 0],
     ['Open connections', measured ? count(backends.reduce((all, backend) => all + backend.Load.Open, 0)) : '–', false],
     ['New connections', measured ? `${perSecond(ofAll('Begun'))}/s` : '–', false],
     ['Overlay traffic', bytesPerSecond(traffic), false],
@@ -38,95 +34,21 @@ export function glance(list, overview, rates) {
   });
 }
 
-/** Lists the problems, each linked to its section, and returns their number. */
-export function problems(section, overview) {
-  const names = new Map(overview.Nodes.map((node) => [node.ID, node.Hostname]));
-  const nodes = overview.Nodes.filter((node) => ofNode(node) !== 'good');
-  const gone = new Set(nodes.map((node) => node.ID));
-  const found = [
-    ...few(nodes, 'nodes', (node) => ({
-      grade: ofNode(node),
-      text: `Node ${node.Hostname}: ${node.Silent ?? `status is ${node.State}`}`,
-      at: 'nodes',
-    })),
-    // Report an unavailable node once, not once per link.
-    ...few(
-      overview.Edges.filter((edge) => /warn|bad/.test(ofEdge(edge)) && !gone.has(edge.A) && !gone.has(edge.B)),
-      'links',
-      (edge) => ({
-        grade: ofEdge(edge),
-        text: `${names.get(edge.A)} – ${names.get(edge.B)}: ${edge.State}, ${loss(edge.Loss)} loss, ${roundTrip(edge.RoundTripMicros)}`,
-        at: 'ways',
-      }),
-    ),
-    ...few(overview.Services.filter(isShort), 'services', (service) => ({
-      grade: service.Running ? 'warn' : 'bad',
-      text: `Service ${service.Name}: ${service.Running} of ${service.Wanted} tasks running${why(service)}`,
-      at: `service-${service.ID}`,
-    })),
-    ...few(
-      overview.Services.flatMap((service) => service.Ports.filter(hasHolderProblem).map((port) => ({ service, port }))),
-      'floating addresses',
-      ({ service, port }) => ({
-        grade: 'bad',
-        text: `Floating address ${port.Port} of ${service.Name} is ${heldBy(port)}`,
-        at: `service-${service.ID}`,
-      }),
-    ),
-    ...few(
-      overview.Services.flatMap((service) =>
-        service.Ports.filter((port) => port.RefusedBy.length).map((port) => ({ service, port })),
-      ),
-      'ports',
-      ({ service, port }) => ({
-        grade: 'bad',
-        text: `Port ${port.Port} of ${service.Name} is in use by another process on ${port.RefusedBy.join(', ')}`,
-        at: `service-${service.ID}`,
-      }),
-    ),
-    ...few(
-      overview.Services.flatMap((service) =>
-        service.Ports.flatMap((port) => port.Problems ?? []).map((problem) => ({ service, problem })),
-      ),
-      'failing ports',
-      ({ service, problem }) => ({
-        grade: 'bad',
-        text: `Service ${service.Name} on ${problem.Nodes.join(', ')}: ${problem.Text}`,
-        at: `service-${service.ID}`,
-      }),
-    ),
-    ...few(
-      overview.Services.flatMap((service) =>
-        service.Backends.filter((backend) => backend.AvoidedBy).map((backend) => ({ service, backend })),
-      ),
-      'backends',
-      ({ service, backend }) => ({
-        grade: ofBackend(backend),
-        text: `${backend.Name} refuses connections and is temporarily ejected from load balancing`,
-        at: `service-${service.ID}`,
-      }),
-    ),
-  ];
-  section.hidden = found.length === 0;
-  keyed(section.querySelector('ul'), found, ({ text }) => text, ({ text, at }) => {
+/** Lists findings in the daemon's order, each with its fix and a link to its subject. */
+export function findings(section, all, overview) {
+  const places = new Map(overview.Services.map((service) => [`service/${service.Name}`, `service-${service.ID}`]));
+  const sections = { node: 'nodes', network: 'networks' };
+  section.hidden = all.length === 0;
+  keyed(section.querySelector('ul'), all, (one) => `${one.Node} ${one.Code} ${one.Subject} ${one.Text}`, (one) => {
     const item = element('li');
-    const link = element('a', '', text);
-    link.href = `#${at}`;
-    item.append(link);
+    Object.assign(item.dataset, { code: one.Code, subject: one.Subject });
+    item.append(element('span', 'where', `${one.Node} ${one.Check}`), ' ', element('a'), element('p', 'fix'));
     return item;
-  }, (item, { grade }) => {
-    item.className = grade;
+  }, (item, one) => {
+    item.className = one.Result === 'note' ? 'note' : gradeOf(one);
+    const [, link, fix] = item.children;
+    link.href = `#${places.get(one.Subject) ?? sections[one.Subject.split('/')[0]] ?? 'services'}`;
+    say(link, one.Count > 1 ? `${one.Text} (and ${one.Count - 1} more like it)` : one.Text);
+    say(fix, one.Fix ? `Fix: ${one.Fix}` : '');
   });
-  return found.length;
-}
-
-function few(things, kind, say) {
-  const said = things.slice(0, MOST_OF_A_KIND).map(say);
-  const rest = things.length - said.length;
-  return rest > 0 ? [...said, { grade: 'warn', text: `And ${rest} more ${kind}`, at: PLACES[kind] ?? 'services' }] : said;
-}
-
-function why(service) {
-  const error = service.Backends.find((backend) => !backend.Ready && backend.Error)?.Error;
-  return error ? `: ${error}` : '';
 }

@@ -2,7 +2,7 @@
 
 import { drawn, element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
-import { ago, bytesPerSecond, count, ofEvent, ofNode, perSecond } from './words.js';
+import { ago, bytesPerSecond, count, gradeOf, ofEvent, perSecond } from './words.js';
 
 const isDrop = (name) => !/^(tap|ingress\.bytes)\./.test(name);
 
@@ -28,7 +28,7 @@ export function nodes(section, overview, rates) {
       { text: node.Hostname, title: `${node.ID}, ${node.Address}` },
       {
         text: (node.Silent && node.State === 'ready' ? 'unresponsive' : node.State) + availability,
-        className: `state ${ofNode(node)}`,
+        className: `state ${gradeOf(node)}`,
         title: node.Silent ?? '',
       },
       node.Leader ? 'leader' : node.Role,
@@ -42,7 +42,7 @@ export function nodes(section, overview, rates) {
 
 export function networks(section, overview) {
   rows(section.querySelector('tbody'), overview.Networks, (network) => network.ID, (network) => [
-    network.Name,
+    { text: network.Name, title: network.ID },
     network.Subnets.join(', '),
     network.Encrypted ? 'yes' : 'no',
     number(count(network.Endpoints)),
@@ -121,6 +121,7 @@ export function events(section, overview) {
     }),
   );
   keyed(section.querySelector('ol'), all, keyOf, made, (item, event) => {
+    item.className = ofEvent(event);
     item.firstElementChild.textContent = ago(event.Time, now);
   });
 }
@@ -128,7 +129,7 @@ export function events(section, overview) {
 const keyOf = (event) => `${event.Time} ${event.ID} ${event.Action} ${event.Text}`;
 
 function made(event) {
-  const item = element('li', ofEvent(event));
+  const item = element('li');
   const time = element('time');
   time.dateTime = event.Time;
   time.title = new Date(event.Time).toLocaleString();

@@ -4,7 +4,7 @@
 import { drawn, element, keyed } from './dom.js';
 import { BOX_HEIGHT, layOut } from './layout.js';
 import { sum } from './rates.js';
-import { count, hasHolderProblem, isShort, ofService, perSecond } from './words.js';
+import { count, gradeOf, perSecond } from './words.js';
 
 const RECENT_MILLIS = 60_000;
 const LONGEST_LABEL = 24;
@@ -71,7 +71,7 @@ function portLinks(overview, rates) {
       return {
         From: port.Port,
         To: service.Name,
-        Verdict: fails(port, service) ? 'failing' : measured ? seen : 'unmeasured',
+        Verdict: ['bad', 'warn'].includes(gradeOf(port)) ? 'failing' : measured ? seen : 'unmeasured',
         Ports: [`${port.TargetPort}/${port.Port.split('/')[1]}`],
         Open: measured ? port.Load.Open : null,
         PerSecond: measured ? rates.of(key, 'Begun') : null,
@@ -91,13 +91,10 @@ function portLinks(overview, rates) {
   });
 }
 
-const fails = (port, service) =>
-  port.Problems || port.RefusedBy.length > 0 || hasHolderProblem(port) || (isShort(service) && service.Running === 0);
-
 function boxOf(name, service, own, stack) {
   const short = own && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
   const label = short.length > LONGEST_LABEL ? `${short.slice(0, 11)}…${short.slice(-12)}` : short;
-  const kind = own ? ofService(service) : name.includes('/') ? 'port' : 'foreign';
+  const kind = own ? gradeOf(service) : name.includes('/') ? 'port' : 'foreign';
   return { name, label, kind, href: service && `#service-${service.ID}`, width: Math.ceil(14 + CHARACTER_WIDTH * label.length) };
 }
 

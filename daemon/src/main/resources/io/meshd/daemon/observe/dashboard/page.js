@@ -1,11 +1,13 @@
 // Polls the overview every two seconds while the tab is visible, and renders each section.
 
-import { glance, problems } from './glance.js';
+import { say } from './dom.js';
+import { findings, glance, isProblem } from './glance.js';
 import { denied, drops, events, networks, nodes } from './lists.js';
 import { map } from './map.js';
 import { Rates } from './rates.js';
 import { services } from './services.js';
 import { ways } from './ways.js';
+import { counted, duration, setStale } from './words.js';
 
 const PAUSE_MILLIS = 2000;
 const PATIENCE_MILLIS = 10000;
@@ -16,68 +18,108 @@ const find = (selector) => document.querySelector(selector);
 const rates = new Rates();
 let wanted = [];
 let timer = 0;
+let requests = 0;
+
+/** The last overview, and when it arrived. */
+let last = null;
+
+/** Why there is no newer one, or empty. */
+let failure = '';
 
 // 1. Authentication. The token arrives in the URL fragment, which browsers do not send, and is
 // then removed from the URL.
 
 function takeToken() {
   const given = new URLSearchParams(location.hash.slice(1)).get(TOKEN);
-  if (!given) return;
+  if (!given) return false;
   sessionStorage.setItem(TOKEN, given);
   history.replaceState(null, '', location.pathname);
+  return true;
 }
 
-addEventListener('hashchange', takeToken);
+addEventListener('hashchange', () => takeToken() && look());
 takeToken();
 
+// The form takes a token, or the whole URL that `meshctl page` prints.
 find('#entry').addEventListener('submit', (event) => {
   event.preventDefault();
-  sessionStorage.setItem(TOKEN, find('#token').value.trim());
+  sessionStorage.setItem(TOKEN, find('#token').value.trim().replace(/^.*#token=/, ''));
   find('#token').value = '';
   look();
 });
 
-// 2. Polling.
+// 2. Polling. Old data stays on the screen, but under a notice with its age, and nothing is green.
 
 async function look() {
   clearTimeout(timer);
+  const request = ++requests;
+  const { status, body } = await ask();
+  if (request !== requests) return;
+  const entry = find('#entry');
+  const appears = entry.hidden && status === 401;
+  entry.hidden = status !== 401;
+  if (appears) find('#token').focus();
+  failure = status === 200 ? '' : body.message;
+  if (status === 200) {
+    last = { overview: body, at: Date.now() };
+    rates.take(body);
+  }
+  show();
+  if (status !== 401) timer = setTimeout(() => document.hidden || look(), PAUSE_MILLIS);
+}
+
+async function ask() {
+  // A header cannot hold all characters, such as the ellipsis of a shortened token.
+  const token = sessionStorage.getItem(TOKEN)?.replace(/[^ -~]/g, '?');
   try {
-    const token = sessionStorage.getItem(TOKEN);
     const answer = await fetch('overview', {
       headers: token ? { Authorization: `Bearer ${token}` } : {},
       signal: AbortSignal.timeout(PATIENCE_MILLIS),
     });
-    find('#entry').hidden = answer.status !== 401;
-    const said = await answer.json();
-    if (answer.ok) show(said);
-    else tell(said.message, true);
-    if (answer.status === 401) {
-      find('#token').focus();
-      return;
-    }
+    return { status: answer.status, body: await answer.json() };
   } catch {
-    tell('This node is not responding. The data below is out of date.', true);
+    return { status: 0, body: { message: 'This node is not responding' } };
   }
-  timer = setTimeout(() => document.hidden || look(), PAUSE_MILLIS);
 }
 
 document.addEventListener('visibilitychange', () => document.hidden || look());
 
-function tell(text, bad) {
-  const status = find('#status');
-  if (status.textContent !== text) status.textContent = text;
-  status.className = bad ? 'bad' : '';
+// The data also ages while a request hangs, or the form waits.
+setInterval(() => !document.hidden && whyOld() && show(), 1000);
+
+/** Why the data is not current, or empty. */
+function whyOld() {
+  if (failure || !last) return failure;
+  if (last.overview.StaleMillis !== undefined) return `${last.overview.Node} has no leader`;
+  return Date.now() - last.at > PATIENCE_MILLIS ? 'Waiting for this node' : '';
 }
 
-function show(overview) {
-  rates.take(overview);
+function tell(text, bad) {
+  say(find('#status'), text);
+  find('#status').className = bad ? 'bad' : '';
+}
+
+function show() {
+  const old = whyOld().replace(/\.$/, '');
+  if (!last) {
+    tell(`${old}.`, true);
+    return;
+  }
+  const { overview } = last;
+  setStale(old !== '');
+  document.body.classList.toggle('stale', old !== '');
   find('#main').hidden = false;
   document.title = `meshd on ${overview.Node}`;
-  const found = problems(find('#problems'), overview);
-  tell(
-    `Reported by ${overview.Node}. ${found === 0 ? 'No problems.' : `${found} ${found === 1 ? 'problem' : 'problems'}.`}`,
-    found > 0,
-  );
+  const problems = overview.Findings.filter(isProblem);
+  const notes = overview.Findings.filter((one) => !isProblem(one));
+  if (old) {
+    tell(`${old}. The data below is ${duration((overview.StaleMillis ?? 0) + Date.now() - last.at)} old.`, true);
+  } else {
+    const verdict = problems.length ? counted(problems.length, 'problem') : 'No problems';
+    tell(`Reported by ${overview.Node}. ${verdict}${notes.length ? `, ${counted(notes.length, 'note')}` : ''}.`, problems.length > 0);
+  }
+  findings(find('#problems'), problems, overview);
+  findings(find('#notes'), notes, overview);
   glance(find('#glance'), overview, rates);
   map(find('#map'), overview, rates);
   ways(find('#ways'), overview);
@@ -90,21 +132,26 @@ function show(overview) {
   filter();
 }
 
-// 3. Search: rows that contain all the words stay visible. A service whose summary matches keeps
-// all its backends. Sections without a match are hidden, and a notice appears if all are.
+// 3. Search: rows that contain all the words stay visible. Tooltips count too, which have the IDs and
+// addresses. A service whose summary or description matches keeps all its backends. Sections without
+// a match are hidden, and a notice appears if all are.
 
 const LISTS = ['#map', '#ways', '#nodes', '#networks', '#services', '#denied', '#events', '#drops'];
 
-const has = (element) => {
-  const text = element.textContent.toLowerCase();
+const has = (...elements) => {
+  const text = elements
+    .flatMap((one) => [one.textContent, ...[...one.querySelectorAll('th[title], td[title]')].map((cell) => cell.title)])
+    .join(' ')
+    .toLowerCase();
   return wanted.every((word) => text.includes(word));
 };
 
 function filter() {
   for (const service of document.querySelectorAll('.service')) {
-    const whole = has(service.querySelector('summary'));
+    const head = [service.querySelector('summary'), service.querySelector('.about')];
+    const whole = has(...head);
     const rows = [...service.querySelectorAll('.backends tbody tr')];
-    for (const row of rows) row.hidden = !whole && !has(row);
+    for (const row of rows) row.hidden = !whole && !has(row, head[1]);
     service.hidden = !whole && rows.every((row) => row.hidden);
   }
   for (const row of document.querySelectorAll('#nodes tbody tr, #networks tbody tr, #denied tbody tr, #drops tbody tr, #ways tbody tr, #events li, #map li')) {
@@ -120,19 +167,24 @@ function filter() {
   });
   const nothing = find('#nothing');
   nothing.hidden = !searched || hits.length > 0;
-  const said = nothing.hidden ? '' : `No results for “${wanted.join(' ')}”.`;
-  if (nothing.textContent !== said) nothing.textContent = said;
+  say(nothing, nothing.hidden ? '' : `No results for “${wanted.join(' ')}”.`);
 }
+
+/** The services that the search has opened; the next one closes them again. */
+let opened = [];
 
 function search(text) {
   wanted = text.toLowerCase().split(/\s+/).filter(Boolean);
   filter();
+  for (const service of opened) service.open = false;
+  opened = wanted.length ? [...document.querySelectorAll('.service:not([hidden], [open])')] : [];
+  for (const service of opened) service.open = true;
 }
 
 find('#search').addEventListener('input', (event) => search(event.target.value));
 
-// A click on a problem opens its section, and clears a search that hides it.
-find('#problems').addEventListener('click', (event) => {
+// A click on a finding opens its section, and clears a search that hides it.
+find('#findings').addEventListener('click', (event) => {
   const link = event.target.closest('a');
   const place = link && document.getElementById(link.hash.slice(1));
   if (!place) return;

@@ -2,7 +2,7 @@
 
 import { element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
-import { ago, bytesPerSecond, count, heldBy, isMeasured, ofBackend, ofService, perSecond } from './words.js';
+import { ago, bytesPerSecond, count, gradeOf, heldBy, isMeasured, perSecond } from './words.js';
 
 /** With more services than this, all start collapsed. */
 const MOST_OPEN = 8;
@@ -14,8 +14,8 @@ const WORDS = ['Backend', 'State', 'Node'];
 const FIGURES = ['Open', 'New/s', 'Total', 'Errors', 'Port in', 'Port out', 'Weight', 'Address'];
 
 /** Unhealthy services come first; the sort is stable. */
-const GRADES = ['bad', 'warn', 'good'];
-const byTrouble = (a, b) => GRADES.indexOf(ofService(a)) - GRADES.indexOf(ofService(b));
+const GRADES = ['warn', 'bad'];
+const byTrouble = (a, b) => GRADES.indexOf(gradeOf(b)) - GRADES.indexOf(gradeOf(a));
 
 export function services(section, overview, rates) {
   const nodes = new Map(overview.Nodes.map((node) => [node.ID, node.Hostname]));
@@ -71,14 +71,14 @@ function update(block, service, nodes, rates, now) {
     if (found.textContent !== text) found.textContent = text;
     return found;
   };
-  part('.scale', `${service.Running} of ${service.Wanted}`).className = `scale state ${ofService(service)}`;
+  part('.scale', `${service.Running} of ${service.Wanted}`).className = `scale state ${gradeOf(service)}`;
   const measured = isMeasured(service);
   const figures = measured ? loadCells : unknownCells;
   part('.load', measured ? `${count(total('Open'))} open, ${perSecond(rate('Begun'))} new/s` : 'no traffic measured').title =
     'Only connections through ingress ports and virtual IPs are counted.';
   part('.ports', ports.map((port) => (port.HeldBy ? `${port.Port} (${heldBy(port)})` : port.Port)).join(' '));
   keyed(block.querySelector('.blocks'), backends.slice(0, 100), (one) => one.ID, () => element('i'), (i, one) => {
-    i.className = ofBackend(one);
+    i.className = gradeOf(one);
   });
   const protections = service.Protections ?? [];
   const kinds = new Set(protections.map((one) => one.Kind));
@@ -99,8 +99,8 @@ function update(block, service, nodes, rates, now) {
   rows(block.querySelector('tbody'), backends, (one) => one.ID, (one) => [
     { text: one.Name, title: one.ID },
     {
-      text: `${one.AvoidedBy ? 'ejected' : one.State} ${ago(one.Since, now)}${one.Error ? `: ${one.Error}` : ''}`,
-      className: `state ${ofBackend(one)}`,
+      text: `${one.AvoidedBy && one.State === 'running' ? 'ejected' : one.State} ${ago(one.Since, now)}${one.Error ? `: ${one.Error}` : ''}`,
+      className: `state ${gradeOf(one)}`,
       title: one.Error ? `${one.Since} ${one.Error}` : one.Since,
     },
     nodes.get(one.NodeID) ?? '–',

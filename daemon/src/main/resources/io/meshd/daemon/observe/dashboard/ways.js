@@ -2,11 +2,11 @@
 // triangular matrix with a cell for each pair. A table has the same data for screen readers.
 
 import { drawn, number, rows } from './dom.js';
-import { loss, ofEdge, ofNode, roundTrip } from './words.js';
+import { gradeOf, loss, roundTrip } from './words.js';
 
 const MOST_IN_DRAWING = 5;
 const MOST_ROWS = 100;
-const GRADES = ['bad', 'warn', 'idle', 'good'];
+const GRADES = ['bad', 'warn', 'note', 'idle', 'good'];
 
 export function ways(section, overview) {
   const edges = new Map(overview.Edges.map((edge) => [`${edge.A} ${edge.B}`, edge]));
@@ -47,7 +47,7 @@ function drawing(picture, nodes, between) {
     nodes.slice(i + 1).forEach((b, j) => {
       const edge = between(a, b);
       const [from, to] = [places[i], places[i + 1 + j]];
-      const grade = edge ? ofEdge(edge) : 'idle';
+      const grade = edge ? gradeOf(edge) : 'idle';
       lines.push(drawn('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: grade }));
       if (!edge) return;
       // With four nodes the diagonals cross at their midpoints, so move their labels.
@@ -65,7 +65,7 @@ function drawing(picture, nodes, between) {
 }
 
 function station(node, { x, y }) {
-  const group = drawn('g', { class: `station ${ofNode(node)}`, transform: `translate(${x} ${y})` });
+  const group = drawn('g', { class: `station ${gradeOf(node)}`, transform: `translate(${x} ${y})` });
   const role = node.Leader ? 'leader' : node.Role;
   group.append(
     drawn('title', {}, `${node.Hostname}, ${node.Address}`),
@@ -84,13 +84,13 @@ function triangle(picture, nodes, between) {
     const y = i * field;
     const label = drawn(
       'text',
-      { x: i * field + 4, y: y + field / 2 + font / 3, class: `label ${ofNode(a)}`, 'font-size': font },
+      { x: i * field + 4, y: y + field / 2 + font / 3, class: `label ${gradeOf(a)}`, 'font-size': font },
       short(a.Hostname, 18),
     );
     return [
       ...nodes.slice(0, i).flatMap((b, j) => {
         const edge = between(a, b);
-        const grade = edge ? ofEdge(edge) : 'idle';
+        const grade = edge ? gradeOf(edge) : 'idle';
         // Unhealthy cells are also larger, so that they stand out without color.
         const inset = grade === 'good' || grade === 'idle' ? Math.max(1, field / 12) : 0;
         const square = drawn('rect', {
@@ -103,7 +103,7 @@ function triangle(picture, nodes, between) {
         square.append(drawn('title', {}, described(a, b, edge)));
         if (field < 30 || !edge) return [square];
         const millis = roundTrip(edge.RoundTripMicros).replace(' ms', '');
-        const text = grade === 'good' ? millis : edge.State === 'alive' ? loss(edge.Loss) : '×';
+        const text = edge.State !== 'alive' ? '×' : edge.Loss ? loss(edge.Loss) : millis;
         return [square, drawn('text', { x: (j + 0.5) * field, y: y + field / 2 + 4, class: 'infield' }, text)];
       }),
       label,
@@ -115,13 +115,13 @@ function table(body, overview) {
   const names = new Map(overview.Nodes.map((node) => [node.ID, node.Hostname]));
   const worst = [...overview.Edges].sort(
     (a, b) =>
-      GRADES.indexOf(ofEdge(a)) - GRADES.indexOf(ofEdge(b)) ||
+      GRADES.indexOf(gradeOf(a)) - GRADES.indexOf(gradeOf(b)) ||
       (b.Loss ?? 0) - (a.Loss ?? 0) ||
       (b.RoundTripMicros ?? 0) - (a.RoundTripMicros ?? 0),
   );
   rows(body, worst.slice(0, MOST_ROWS), (edge) => edge.A + edge.B, (edge) => [
     `${names.get(edge.A)} – ${names.get(edge.B)}`,
-    { text: edge.State, className: `state ${ofEdge(edge)}` },
+    { text: edge.State, className: `state ${gradeOf(edge)}` },
     number(roundTrip(edge.RoundTripMicros)),
     number(loss(edge.Loss)),
     number(edge.Mtu === undefined ? '–' : String(edge.Mtu)),

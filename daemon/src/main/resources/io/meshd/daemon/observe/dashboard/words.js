@@ -1,4 +1,4 @@
-// How things are said: numbers with their units, and what of a thing is good or bad.
+// How things are said: numbers with their units, and the colours of the daemon's verdicts.
 
 const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
@@ -31,62 +31,38 @@ export function roundTrip(micros) {
 export const loss = (share) => (share === undefined ? '–' : `${Math.round(share * 100)} %`);
 
 /** "3 min", from a moment to another one. */
-export function ago(time, now) {
-  const seconds = Math.max(0, Math.round((now - Date.parse(time)) / 1000));
+export const ago = (time, now) => duration(now - Date.parse(time));
+
+export function duration(millis) {
+  const seconds = Math.max(0, Math.round(millis / 1000));
   if (seconds < 60) return `${seconds} s`;
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
   if (seconds < 86400) return `${Math.floor(seconds / 3600)} h`;
   return `${Math.floor(seconds / 86400)} d`;
 }
 
-// One lost probe a minute is nobody's fault; two are 3 %.
-const SOME_LOSS = 0.03;
-const MUCH_LOSS = 0.1;
+const GRADES = { error: 'bad', warning: 'warn', note: 'note', ok: 'good' };
+let stale = false;
 
-/** good, warn, bad, or idle for what says nothing. */
-export function ofEdge(edge) {
-  if (edge.State === 'dead' || edge.State === 'left' || edge.Loss >= MUCH_LOSS) return 'bad';
-  if (edge.State === 'suspect' || edge.Loss >= SOME_LOSS) return 'warn';
-  return edge.RoundTripMicros === undefined ? 'idle' : 'good';
+/** While the data is old, nothing is shown as good. */
+export function setStale(value) {
+  stale = value;
 }
 
-export function ofNode(node) {
-  if (node.State === 'down' || node.Silent) return 'bad';
-  return node.State === 'ready' ? 'good' : 'warn';
+/** The class for the Result of a finding, node, link, service or backend. No result is idle. */
+export function gradeOf({ Result: result }) {
+  const grade = GRADES[result] ?? 'idle';
+  return stale && (grade === 'good' || grade === 'note') ? 'idle' : grade;
 }
 
-const ENDED = ['failed', 'rejected', 'orphaned'];
-
-export function ofBackend(backend) {
-  if (ENDED.includes(backend.State)) return 'bad';
-  if (backend.Ready) return backend.AvoidedBy > 0 ? 'warn' : 'good';
-  return ['draining', 'complete'].includes(backend.State) ? 'idle' : 'warn';
-}
+export const counted = (number, noun) => `${number} ${noun}${number === 1 ? '' : 's'}`;
 
 /** Only ingress ports and virtual IPs count. If a service uses neither, its clients may come another way. */
 export const isMeasured = (service) =>
   service.Ports.some((port) => port.Mode !== 'host') || service.Backends.some(({ Load }) => Load.Begun > 0 || Load.Open > 0);
 
-export const isShort = (service) => service.Running < service.Wanted;
-
-/** Whether a port's floating address has no holder, or several. */
-export const hasHolderProblem = (port) => port.HeldBy !== undefined && port.HeldBy.length !== 1;
-
 export const heldBy = (port) => `held by ${port.HeldBy.join(' and ') || 'no node'}`;
 
-/** A service of which anything needs attention is not good. */
-export function ofService(service) {
-  if (service.Ports.some((port) => hasHolderProblem(port) || port.Problems)) return 'bad';
-  if (isShort(service) && service.Running === 0) return 'bad';
-  const troubled =
-    isShort(service) ||
-    service.Ports.some((port) => port.RefusedBy.length > 0) ||
-    service.Backends.some((backend) => backend.AvoidedBy > 0);
-  return troubled ? 'warn' : 'good';
-}
+const EVENTS = { failed: 'error', rejected: 'error', orphaned: 'error', running: 'ok', create: 'ok' };
 
-export function ofEvent(event) {
-  if (ENDED.includes(event.Action)) return 'bad';
-  if (event.Type === 'node' && / to (down|unknown)/.test(event.Text)) return 'bad';
-  return event.Action === 'running' || event.Action === 'create' ? 'good' : 'idle';
-}
+export const ofEvent = (event) => gradeOf({ Result: EVENTS[event.Action] });
