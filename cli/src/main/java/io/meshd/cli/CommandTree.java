@@ -234,7 +234,7 @@ final class CommandTree {
           new Entry("doctor", "Check nodes and connectivity, and suggest fixes"),
           new Entry("events", "Get real time events from the server"),
           new Entry("flows", "List connections to services, or dropped frames"),
-          new Entry("monitor", "Display a live view of nodes, services and events"),
+          new Entry("monitor", "Display a live view of problems, nodes, services and events"),
           new Entry("page", "Print the URL of the web dashboard"),
           new Entry("trace", "Trace the path of a packet through the cluster"),
           new Entry("info", "Display system-wide information"),

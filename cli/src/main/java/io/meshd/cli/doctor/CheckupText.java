@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Formats doctor results: groups of findings by severity, each with its fix, then a summary line.
  */
-final class CheckupText {
+public final class CheckupText {
   private static final int NODES_SHOWN = 3;
   private static final Listing LISTING =
       new Listing(
@@ -28,14 +28,19 @@ final class CheckupText {
 
   /** Returns the text; {@code all} includes checks that found nothing wrong. */
   static String of(Checkup checkup, boolean all) {
-    List<List<Finding>> groups =
-        FindingGroups.of(
-            checkup.findings().stream()
-                .filter(finding -> all || finding.result() != Result.OK)
-                .sorted(Comparator.comparing(Finding::result).reversed())
-                .toList());
+    List<Finding> shown =
+        checkup.findings().stream()
+            .filter(finding -> all || finding.result() != Result.OK)
+            .sorted(Comparator.comparing(Finding::result).reversed())
+            .toList();
+    String table = shown.isEmpty() ? "" : table(shown) + "\n";
+    return table + summary(checkup, FindingGroups.of(shown)) + "\n";
+  }
+
+  /** Returns a row for each group of findings, and one for its fix. */
+  public static String table(List<Finding> findings) {
     List<Row> rows = new ArrayList<>();
-    for (List<Finding> group : groups) {
+    for (List<Finding> group : FindingGroups.of(findings)) {
       Finding first = group.getFirst();
       String result = first.result().word();
       rows.add(row(nodes(group), first.check(), result, text(group)));
@@ -43,8 +48,7 @@ final class CheckupText {
         rows.add(row("", "", "", "fix: " + first.mend()));
       }
     }
-    String table = rows.isEmpty() ? "" : LISTING.print(null, false, rows) + "\n";
-    return table + summary(checkup, groups) + "\n";
+    return LISTING.print(null, false, rows);
   }
 
   /** Returns the table of all codes. */

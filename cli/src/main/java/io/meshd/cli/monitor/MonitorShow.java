@@ -11,16 +11,17 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "Display a live view of nodes, services and events",
+      "Display a live view of problems, nodes, services and events",
       "",
       "The view refreshes every second until you press q or Ctrl-C. Rates are averages"
           + " since the previous refresh. Rows and columns that do not fit the terminal are"
@@ -29,6 +30,9 @@ import picocli.CommandLine.Option;
     })
 public final class MonitorShow extends CliCommand {
   private static final long SECOND_MILLIS = 1100; // the daemon makes at most one overview a second
+
+  /** Longer than the daemon waits for the nodes. */
+  private static final long PATIENCE_MILLIS = 3000;
 
   private static final List<Integer> USUAL_SIZE = List.of(24, 80);
 
@@ -85,23 +89,42 @@ public final class MonitorShow extends CliCommand {
 
   private void draw(Overview first, CountDownLatch ended) {
     Overview before = first;
-    List<String> lines = new OverviewText(first, first).lines();
-    do {
-      show(lines);
-      if (pause(ended)) {
-        return;
+    OverviewText text = new OverviewText(first, first);
+    long received = System.nanoTime();
+    show(text.lines());
+    while (!pause(ended)) {
+      CompletableFuture<Overview> next =
+          CompletableFuture.supplyAsync(this::overview, Thread.ofVirtual()::start);
+      // A daemon that hangs must not freeze the screen.
+      while (!isAnswered(next)) {
+        show(text.linesAfter("the daemon is not responding", millisSince(received)));
+        if (ended.getCount() == 0) {
+          return;
+        }
       }
-      try {
-        Overview now = overview();
-        lines = new OverviewText(before, now).lines();
-        before = now;
-      } catch (Failure e) {
-        // A manager that restarts answers again soon. The last overview stays until then, under the
-        // error.
-        lines = new ArrayList<>(lines);
-        lines.set(0, e.text());
+      if (next.state() == Future.State.SUCCESS) {
+        text = new OverviewText(before, next.resultNow());
+        before = next.resultNow();
+        received = System.nanoTime();
+        show(text.lines());
+      } else if (next.exceptionNow() instanceof Failure failure) {
+        // A manager that restarts responds again soon.
+        show(text.linesAfter(failure.text(), millisSince(received)));
+      } else {
+        throw new IllegalStateException(next.exceptionNow());
       }
-    } while (true);
+    }
+  }
+
+  private static boolean isAnswered(CompletableFuture<Overview> request) {
+    return request
+        .handle((_, _) -> true)
+        .completeOnTimeout(false, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  private static long millisSince(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
   }
 
   private void show(List<String> lines) {

@@ -1,6 +1,7 @@
 package io.meshd.cli.monitor;
 
 import io.meshd.api.Availability;
+import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Load;
@@ -8,6 +9,7 @@ import io.meshd.api.Overviews.Node;
 import io.meshd.api.Overviews.Overview;
 import io.meshd.api.Overviews.Port;
 import io.meshd.api.Overviews.Service;
+import io.meshd.cli.doctor.CheckupText;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.format.TabWriter;
 import java.time.Instant;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -46,7 +49,24 @@ final class OverviewText {
                     .forEach(port -> portsBefore.put(service.id() + port.port(), port.load())));
   }
 
+  /** The same under a first line that says why there is no newer overview. */
+  List<String> linesAfter(String failure, long millis) {
+    List<String> lines = body();
+    lines.addFirst(old(failure, millis));
+    return lines;
+  }
+
   List<String> lines() {
+    return now.staleMillis() == null ? body() : linesAfter(now.node() + " has no leader", 0);
+  }
+
+  /** The age comes first, because a narrow terminal cuts the line. */
+  private String old(String reason, long millis) {
+    long age = (millis + Objects.requireNonNullElse(now.staleMillis(), 0L)) / 1000;
+    return "OUT OF DATE by %s: %s".formatted(age < 120 ? age + " s" : age / 60 + " min", reason);
+  }
+
+  private List<String> body() {
     List<String> lines = new ArrayList<>();
     lines.add(
         "%s  %s up, %s, reported by %s"
@@ -57,6 +77,7 @@ final class OverviewText {
                     + HumanText.counted(now.nodes().size(), "node"),
                 HumanText.counted(now.services().size(), "service"),
                 now.node()));
+    lines.addAll(findings(true));
     lines.add("");
     lines.addAll(
         table(
@@ -71,12 +92,22 @@ final class OverviewText {
             now.services().stream()
                 .sorted(Comparator.comparing(Service::name, HumanText::natural))
                 .flatMap(this::service)));
+    lines.addAll(findings(false));
     lines.add("");
     lines.addAll(
         table(
             "TIME\tEVENT\tNAME\tNODE\tWHAT",
             now.events().stream().limit(MAX_EVENTS).map(OverviewText::event)));
     return lines;
+  }
+
+  /** The errors and warnings, or the notes, as doctor shows them. */
+  private List<String> findings(boolean faulty) {
+    List<Finding> findings =
+        Objects.requireNonNullElse(now.findings(), List.<Finding>of()).stream()
+            .filter(finding -> finding.result().faulty() == faulty)
+            .toList();
+    return findings.isEmpty() ? List.of() : ("\n" + CheckupText.table(findings)).lines().toList();
   }
 
   private static List<String> table(String heading, Stream<String> rows) {

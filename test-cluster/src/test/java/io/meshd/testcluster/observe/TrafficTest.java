@@ -176,7 +176,7 @@ public class TrafficTest {
     try (BufferedReader screen =
         new BufferedReader(new InputStreamReader(live.getInputStream(), StandardCharsets.UTF_8))) {
       String line = screen.readLine();
-      while (!line.startsWith("NODE ")) {
+      while (!line.matches("(?s)NODE +STATE .*")) {
         line = screen.readLine();
       }
       live.getOutputStream().write('q');
