@@ -17,6 +17,24 @@ groups:
         annotations:
           summary: "The swarm has no Raft leader"
           description: "Tasks keep running. Changes are refused until a quorum (more than half) of the managers is running, unlocked (`meshctl swarm unlock`) and has free disk space."
+      # These two cover every error and warning of the dashboard, also those of later versions.
+      # The codes that they leave out have alerts of their own below.
+      - alert: MeshdError
+        expr: >-
+          max by (code, subject) (meshd_cluster_findings{result="error",code!~"service_down"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }}: {{ $labels.code }}"
+          description: "The dashboard and `meshctl doctor` show the reason and the fix."
+      - alert: MeshdWarning
+        expr: >-
+          max by (code, subject) (meshd_cluster_findings{result="warning",code!~"replicas_missing|crash_loop|update_paused|update_blocked|subnet_nearly_full"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subject }}: {{ $labels.code }}"
+          description: "The dashboard and `meshctl doctor` show the reason and the fix."
       - alert: MeshdManagerBehind
         expr: scalar(max(meshd_raft_commit_index)) - meshd_raft_applied_index > 1000
         for: 2m

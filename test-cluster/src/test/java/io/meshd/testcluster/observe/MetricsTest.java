@@ -100,6 +100,7 @@ class MetricsTest {
         .until(
             () ->
                 number("ALERTS{alertname='MeshdFloatingAddressNotHeld',address='10.97.0.1'}") == 1);
+    await().until(() -> number("ALERTS{alertname='MeshdError',subject='address/10.97.0.1'}") == 1);
   }
 
   @Test
