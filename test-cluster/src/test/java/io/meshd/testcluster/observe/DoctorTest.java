@@ -120,7 +120,9 @@ class DoctorTest {
                 + " print(1,flush=True); time.sleep(1000)' >/tmp/doctor.held 2>&1 & echo $!;"
                 + " while ! [ -s /tmp/doctor.held ]; do sleep 0.05; done; rm /tmp/doctor.held");
     try {
-      services.startPageServer("taken", "--network", "net", "-p", "8097:80");
+      // On n3 its port would soon reach no task, which is a further error.
+      services.startPageServer(
+          "taken", "--network", "net", "-p", "8097:80", "--constraint", "node.hostname!=n3");
       cluster.sh("n1", "ip route add " + route + " dev eth0");
       cluster.sh("n2", drops("tcp dport 8080 drop", "udp dport 7946 drop"));
       cluster.sh("n3", drops("udp dport 4789 drop", "tcp dport 2377 reject with tcp reset"));
