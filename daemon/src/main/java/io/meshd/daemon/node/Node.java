@@ -209,13 +209,14 @@ public final class Node implements AutoCloseable {
       // From here on each state flows from the role through forwarding to the tasks.
       traffic.serve(tasks::onState, role::askAssignments);
       role.start(
-          tasks.reconciler()::onCurrent,
+          tasks::onCurrent,
           List.of(
               roleChanges.follower(),
               control.watch(),
               api.events(),
               api.incidents(),
               tasks.startPulls(role),
+              tasks.neededImages(),
               choices));
       tasks.start();
     } catch (IOException | InterruptedException | RuntimeException e) {

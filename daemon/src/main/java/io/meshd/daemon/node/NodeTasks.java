@@ -12,6 +12,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.BridgeSteps;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
+import io.meshd.daemon.tasks.container.KeptImages;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.EgressNetwork;
@@ -21,6 +22,7 @@ import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
+import io.meshd.daemon.tasks.reconcile.NeededImages;
 import io.meshd.daemon.tasks.reconcile.Reconciler;
 import io.meshd.daemon.tasks.reconcile.RequestedPulls;
 import io.meshd.daemon.tasks.reconcile.TaskPayloads;
@@ -50,6 +52,8 @@ final class NodeTasks implements AutoCloseable {
   private final Reconciler reconciler;
   private final StateHolder states = new StateHolder();
   private final NetworkPlugin plugin;
+  private final KeptImages keptImages;
+  private final NeededImages neededImages;
 
   /**
    * Opens all parts, with what an earlier daemon left; nothing runs before {@link #start}.
@@ -102,6 +106,8 @@ final class NodeTasks implements AutoCloseable {
                       plumbing.bridges().firewall()::coverBridges),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
+      keptImages = opened.add(new KeptImages(engine));
+      neededImages = new NeededImages(nodeId, keptImages::keep);
 
       reconciler =
           new Reconciler(
@@ -178,6 +184,17 @@ final class NodeTasks implements AutoCloseable {
     return pulls;
   }
 
+  /** The result needs whole states. */
+  StateListener neededImages() {
+    return neededImages;
+  }
+
+  /** Notes that a manager confirms this version of the state. */
+  void onCurrent(long version) {
+    reconciler.onCurrent(version);
+    neededImages.onCurrent(version);
+  }
+
   /** Takes the node's part of each state. */
   void onState(ClusterState part) {
     NodeRecord node = part.nodes().get(nodeId);
@@ -243,6 +260,7 @@ final class NodeTasks implements AutoCloseable {
     // In this order: the Engine tells the plugin which endpoints the tasks' containers release.
     errors.attempt(reconciler::leave);
     errors.attempt(containers::removeContainers);
+    errors.attempt(keptImages::release);
     containers.close();
     errors.attempt(() -> plugin.leave(hadContainers));
     errors.attempt(payloads::close);

@@ -404,6 +404,19 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
     compose("other: {scale: 3, image: storing}").assertFails("either may have data");
   }
 
+  @Test
+  void anotherManagerKeepsTheVersionAndItsRecord() {
+    givenImages();
+    compose("web: {}").orFail();
+    JsonNode before = spec("s_web");
+    meshctl("node update --label-add meshd.compose.project.s=data host2");
+    images = _ -> Map.of("Id", "sha256:" + "c".repeat(64));
+    compose("web: {}").orFail();
+    assertEquals(before.findValue("Image"), spec("s_web").findValue("Image"));
+    assertEquals(
+        "sha256:" + "a".repeat(64), spec("s_web").findPath("meshd.compose.tag-id").asText());
+  }
+
   private void givenVolumeOfCompose() {
     volumes.add(Map.of("Name", "s_data", "Labels", Map.of("com.docker.compose.project", "s")));
   }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.LongTier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -117,7 +116,7 @@ class ComposeImagesTest {
         project.run(
             "n1", "meshctl stack deploy --compose -d -c - " + LOGIN + " pulled <compose.yaml"),
         0,
-        "Pulling image " + image(project) + ":latest@sha256:");
+        "Pulling image " + image(project) + ":latest");
     assertEquals(
         "/data",
         project.sh(
@@ -161,10 +160,7 @@ class ComposeImagesTest {
     assertEquals("2 1", versions(project, "resumed_migrate", "resumed_app"));
     assertSays(project.run("n1", "docker image inspect " + image(project)), 0, "VERSION=2");
 
-    // As if another manager had begun the upgrade, and the old version had been changed last.
-    project.sh(
-        "docker tag $(meshctl service inspect -f {{.Spec.TaskTemplate.ContainerSpec.Image}} resumed_app) "
-            + image(project));
+    // The old version is now the one that was changed last.
     project.sh("meshctl service update -d --label-add touched=true resumed_app");
     release(project, 3);
     write(project, services.formatted("true"));
@@ -182,21 +178,39 @@ class ComposeImagesTest {
     ProjectDirectory project = project("retried", "{app: {image: IMAGE, scale: 0}}");
     release(project, 1);
     assertSays(project.deploy("n1", "-d"), 0, "cannot look up image", LOGIN);
-    assertSays(project.deploy("n1", "-d " + LOGIN), 0, ":latest@sha256:");
+    project.deploy("n1", "-d " + LOGIN).orFail();
+    assertSays(project.run("n1", "meshctl service inspect retried_app"), 0, ":latest@sha256:");
     assertEquals("1", versions(project, "retried_app"));
   }
 
   @Test
-  void bareTagIsPinnedToTheVersionThatRuns() {
+  void servicesFollowTheTagOfTheProjectsNodeAndNeverMoveIt() {
     ProjectDirectory project =
-        project("bare", "{app: {image: IMAGE, init: true, command: sleep 100000}}");
+        project("moved", "{a: {image: IMAGE, scale: 0}, b: {image: IMAGE, scale: 0}}");
     release(project, 1);
-    project.deploy("n1", "--resolve-image never " + LOGIN).orFail();
-    release(project, 2);
-    project.sh("docker pull " + image(project));
     project.deploy("n1", "-d " + LOGIN).orFail();
-    assertEquals("1", versions(project, "bare_app"));
-    project.sh("meshctl service rm bare_app");
+    release(project, 2);
+    project.deploy("n1", "-d " + LOGIN).orFail();
+    assertEquals("1 1", versions(project, "moved_a", "moved_b"));
+
+    project.sh("docker tag %s earlier; docker-compose pull".formatted(image(project)));
+    project.deploy("n1", "-d").orFail();
+    assertEquals("2 2", versions(project, "moved_a", "moved_b"));
+    project.sh("docker tag earlier " + image(project));
+    project.deploy("n1", "-d").orFail();
+    assertEquals("1 1", versions(project, "moved_a", "moved_b"));
+    assertSays(project.run("n1", "docker image inspect " + image(project)), 0, "VERSION=1");
+  }
+
+  @Test
+  void buildHasAnUnderscoreInCompatibilityMode() {
+    ProjectDirectory project = project("compatible", "{app: {build: ., scale: 0}}");
+    project.write(".env", "COMPOSE_COMPATIBILITY=true");
+    project.write("Dockerfile", "FROM busybox\nENV VERSION=1");
+    project.write(".dockerignore", "*");
+    project.sh(BUILD);
+    project.deploy("n1", "-d").orFail();
+    assertEquals("1", versions(project, "compatible_app"));
   }
 
   @Test
@@ -273,8 +287,7 @@ class ComposeImagesTest {
     project.sh("docker commit -c 'ENV VERSION=1' seed " + image(project));
     project.deploy("n1", "-d").orFail();
     release(project, 2);
-    CommandResult upgrade = project.deploy("n1", "-d --resolve-image always " + LOGIN);
-    assertSays(upgrade, 0, "was never pushed");
+    project.deploy("n1", "-d --resolve-image always " + LOGIN).orFail();
     project.deploy("n1", "-d").orFail();
     assertEquals("2", versions(project, "pushed_app"));
   }

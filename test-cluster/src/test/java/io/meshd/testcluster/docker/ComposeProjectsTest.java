@@ -28,6 +28,8 @@ class ComposeProjectsTest {
   private static final List<String> SERVICES = List.of("app", "store", "tool");
   private static final String FLAGS = "--profile tools";
 
+  private static final String KEPT_IMAGES = "docker images -q meshd-kept | wc -l";
+
   private static final String PROJECT =
       """
       include: [store.yaml]
@@ -224,15 +226,15 @@ class ComposeProjectsTest {
 
   @Test
   @Order(4)
-  void onlyARequestUpgradesAnImageAndAnonymousVolumesSurviveIt() {
-    project.sh(
-        "meshctl exec demo_store touch /mnt/anonymous/row; docker commit -c 'ENV VERSION=2' seed stored");
+  void movedTagUpgradesAnImageAndAnonymousVolumesSurviveIt() {
     String tasks = project.runningTasks();
-    assertSays(project.deploy("n1", FLAGS), 0, "this node has another version of stored:latest");
+    project.deploy("n1", FLAGS).orFail();
     assertEquals(tasks, project.runningTasks());
 
+    project.sh(
+        "meshctl exec demo_store touch /mnt/anonymous/row; docker commit -c 'ENV VERSION=2' seed stored");
     project.sh("echo second >key");
-    project.deploy("n1", "--prune --resolve-image always").orFail();
+    project.deploy("n1", "--prune").orFail();
     assertEquals(
         "2 row", project.sh("meshctl exec demo_store sh -c 'echo $VERSION $(ls /mnt/anonymous)'"));
     assertEquals("second", project.sh("meshctl exec demo_app cat /run/secrets/key"));
@@ -397,13 +399,24 @@ class ComposeProjectsTest {
         "echo '{\"features\": {\"containerd-snapshotter\": true}}' >/etc/docker/daemon.json");
     cluster.script("start", "--docker", "n1").orFail();
     project.write(
-        "built.yaml",
-        "services: {app: {image: '127.0.0.1:5000/app', init: true, command: sleep 100000}}");
-    project.sh(
-        "docker load -i busybox.tar; docker create --name seed busybox; docker commit -c 'ENV VERSION=1' seed 127.0.0.1:5000/app");
-    project.sh("meshctl stack deploy --compose -c built.yaml built");
-    project.sh(
-        "docker commit -c 'ENV VERSION=2' seed 127.0.0.1:5000/app; meshctl service update --force built_app");
-    assertEquals("1", project.sh("meshctl exec built_app sh -c 'echo $VERSION'"));
+        "built.yaml", "services: {app: {build: image, init: true, command: sleep 100000}}");
+    project.sh("docker load -i busybox.tar; mkdir image");
+    for (int version = 1; version <= 3; version++) {
+      build(version);
+      await().untilAsserted(() -> project.sh("meshctl stack deploy --compose -c built.yaml built"));
+    }
+    await().untilAsserted(() -> assertEquals("2", project.sh(KEPT_IMAGES)));
+    build(4);
+    project.sh("meshctl service rollback built_app");
+    assertEquals("2", project.sh("meshctl exec built_app sh -c 'echo $VERSION'"));
+    project.sh("meshctl service rollback built_app");
+    assertEquals("3", project.sh("meshctl exec built_app sh -c 'echo $VERSION'"));
+    project.sh("meshctl stack rm built");
+    await().untilAsserted(() -> assertEquals("0", project.sh(KEPT_IMAGES)));
+  }
+
+  private void build(int version) {
+    project.write("image/Dockerfile", "FROM busybox\nENV VERSION=" + version);
+    project.sh("DOCKER_HOST=unix:///run/docker.sock docker-compose -p built -f built.yaml build");
   }
 }

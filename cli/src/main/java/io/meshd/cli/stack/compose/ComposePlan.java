@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
@@ -124,8 +125,8 @@ public final class ComposePlan implements DeployPlan {
   }
 
   /**
-   * Pulls the images that the manager lacks, and returns a plan that knows them. A failed pull is
-   * only a warning, because the tasks' nodes pull for themselves.
+   * Pulls the images that the manager lacks or is asked to update, and returns a plan that knows
+   * them. A failed pull is only a warning, because the tasks' nodes pull for themselves.
    *
    * @param timeout for all pulls; zero for none
    */
@@ -137,8 +138,10 @@ public final class ComposePlan implements DeployPlan {
       out.println("Pulling image " + pull.image());
       out.flush();
       try {
-        pull.run(Duration.ofNanos(limit - (session.clock().nanoTime() - begun)))
-            .ifPresent(error -> report.warn("cannot pull image " + pull.image() + ": " + error));
+        Optional<String> error =
+            pull.run(Duration.ofNanos(limit - (session.clock().nanoTime() - begun)));
+        error.ifPresent(why -> report.warn("cannot pull image " + pull.image() + ": " + why));
+        images.onPulled(pull.image(), error.isEmpty());
       } catch (TimeoutException _) {
         throw new Failure(
             "image %s was not pulled within %s, and the stack was not changed"
@@ -383,14 +386,11 @@ public final class ComposePlan implements DeployPlan {
 
   @Override
   public String send(String name, String deploy) {
-    PlannedService service = named(name);
-    images.tag(service); // the new version may change the data, however this deploy ends
-    return new ServiceSender(stack, images).send(service, deploy);
+    return new ServiceSender(stack, images).send(named(name), deploy);
   }
 
   @Override
   public void finish() {
-    services.values().forEach(images::tag); // a task may have pulled what the deploy could not
     obsolete()
         .forEach(
             (name, service) -> {

@@ -99,14 +99,20 @@ final class ComposeProject {
   }
 
   /**
-   * The value of a variable that is the source of a secret or config; empty if it has none. Without
-   * a named file, Compose reads the .env of the current directory before that of the project's.
+   * The value of a variable that {@link #probe} asks for, such as the source of a secret; empty if
+   * it has none. Without a named file, Compose reads the .env of the current directory before that
+   * of the project's.
    */
   String variable(String name) {
     String ofProject = probe().path("environment").path(name).asText("");
     return options.files().isEmpty()
         ? probeHere().path("environment").path(name).asText(ofProject)
         : ofProject;
+  }
+
+  /** What Compose puts between the names of project and service in that of a built image. */
+  String separator() {
+    return variable("COMPOSE_COMPATIBILITY").strip().matches("(?i)1|t|true|y") ? "_" : "-";
   }
 
   /** What a missing {@code create_host_path} means: old versions omit false, and new ones true. */
@@ -134,7 +140,11 @@ final class ComposeProject {
     ObjectNode service = file.withObject("/services/probe").put("image", "probe");
     service.putArray("volumes").add("/probe:/probe");
     ObjectNode variables =
-        service.putObject("environment").putNull("COMPOSE_FILE").putNull("COMPOSE_PATH_SEPARATOR");
+        service
+            .putObject("environment")
+            .putNull("COMPOSE_FILE")
+            .putNull("COMPOSE_PATH_SEPARATOR")
+            .putNull("COMPOSE_COMPATIBILITY");
     Stream.of("secrets", "configs")
         .flatMap(kind -> model.path(kind).valueStream())
         .filter(payload -> payload.has("environment"))

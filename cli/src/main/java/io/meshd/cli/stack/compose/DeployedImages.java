@@ -8,9 +8,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The versions that the stack's services have of one image.
@@ -72,25 +69,15 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
     labels.put(CHOICE_LABEL, "" + (choice == highest ? highest : highest + 1));
   }
 
-  /** The running tasks of those services. */
-  List<Tasks.Task> running() {
-    return tasks().filter(task -> task.is(TaskState.RUNNING)).toList();
+  /** A label of the service with the latest choice; empty if it has none. */
+  String label(String key) {
+    return services.isEmpty() ? "" : services.getFirst().at("/Spec/Labels").path(key).asText();
   }
 
-  private Stream<Tasks.Task> tasks() {
-    return services.stream().flatMap(service -> stack.tasks(service).stream());
-  }
-
-  /** The pinned versions that the services have or have had, as far as the managers remember. */
-  Set<String> history() {
-    return Stream.concat(
-            services.stream()
-                .flatMap(service -> Stream.of(service.path("Spec"), service.path("PreviousSpec")))
-                .map(ImageVersion::of),
-            tasks().map(task -> new ImageVersion(reference(task), false)))
-        .filter(ImageVersion::isPinned)
-        .map(ImageVersion::reference)
-        .collect(Collectors.toSet());
+  boolean isRunning() {
+    return services.stream()
+        .flatMap(service -> stack.tasks(service).stream())
+        .anyMatch(task -> task.is(TaskState.RUNNING));
   }
 
   static String reference(Tasks.Task task) {

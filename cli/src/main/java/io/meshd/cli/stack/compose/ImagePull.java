@@ -16,11 +16,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * Pulls an image into the Engine of the manager that meshctl calls. That moves no tag.
- *
- * @param image with a digest
- */
+/** Pulls an image into the Engine of the manager that meshctl calls. A digest moves no tag. */
 record ImagePull(ApiClient api, ImageName image, Map<String, String> login) {
   /** Returns the error if the pull fails. */
   Optional<String> run(Duration limit) throws TimeoutException {
@@ -44,7 +40,10 @@ record ImagePull(ApiClient api, ImageName image, Map<String, String> login) {
         "/images/create?fromImage=%s&tag=%s"
             .formatted(
                 ApiClient.encode(image.repository()),
-                ApiClient.encode(image.text().substring(image.text().indexOf('@') + 1)));
+                ApiClient.encode(
+                    image.hasDigest()
+                        ? image.text().substring(image.text().indexOf('@') + 1)
+                        : image.tag()));
     try (UnixHttp.Answer answer = api.open("POST", path, login);
         MappingIterator<JsonNode> lines =
             Json.MAPPER.readerFor(JsonNode.class).readValues(answer.body())) {

@@ -2,7 +2,6 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.meshd.cli.http.ApiClient;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,8 +9,10 @@ import java.util.Optional;
  * The images in the Engine of the manager that meshctl calls.
  *
  * @param onProjectNode whether its tags are the project's
+ * @param seesNoTags whether they are those of another manager, where a deploy could run too
  */
-record ManagerImages(ExistingStack stack, ImageRegistries registries, boolean onProjectNode) {
+record ManagerImages(
+    ExistingStack stack, ImageRegistries registries, boolean onProjectNode, boolean seesNoTags) {
   /** A missing node if the Engine lacks the image. */
   JsonNode inspect(String reference) {
     return stack.fromEngine("/images/" + reference + "/json");
@@ -31,16 +32,12 @@ record ManagerImages(ExistingStack stack, ImageRegistries registries, boolean on
     return onProjectNode && !name.hasDigest() ? inspect(name.text()) : MissingNode.getInstance();
   }
 
-  Optional<ImageVersion> taggedVersion(ImageName name) {
-    return version(name, tagged(name));
-  }
-
   /**
    * Pins an image of this Engine by its digest, or else by its ID. In containerd's store every
    * image has a digest, which is its ID. For an image that was never pushed, a reference with that
-   * digest stops resolving when its tag is built again, so the registry must confirm it.
+   * digest cannot be pulled, so the registry must confirm it, if it {@code mayAsk}.
    */
-  Optional<ImageVersion> version(ImageName name, JsonNode image) {
+  Optional<ImageVersion> version(ImageName name, JsonNode image, boolean mayAsk) {
     if (image.isMissingNode()) {
       return Optional.empty();
     }
@@ -48,7 +45,9 @@ record ManagerImages(ExistingStack stack, ImageRegistries registries, boolean on
     return Optional.of(
         new ImageVersion(
             digests(name, image).stream()
-                .filter(digest -> !digest.endsWith(id) || registries.find(digest).isPresent())
+                .filter(
+                    digest ->
+                        !digest.endsWith(id) || (mayAsk && registries.find(digest).isPresent()))
                 .findFirst()
                 .orElse(id),
             true));
@@ -63,15 +62,5 @@ record ManagerImages(ExistingStack stack, ImageRegistries registries, boolean on
         .filter(digest -> ImageName.of(digest).repository().equals(name.repository()))
         .map(digest -> name + digest.substring(digest.indexOf('@')))
         .toList();
-  }
-
-  /** Whether the registry may be unable to restore the image that has this name. */
-  boolean isUnpushed(ImageName name) {
-    return taggedVersion(name).filter(ImageVersion::isId).isPresent();
-  }
-
-  void tag(String reference, ImageName name) {
-    String query = "repo=%s&tag=%s".formatted(ApiClient.encode(name.repository()), name.tag());
-    stack.api().call("POST", "/images/" + reference + "/tag?" + query, null);
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Gives each service its image, by one {@link ImageChoice} for each name. A deploy that plans again
- * after its pulls uses the same object, and so gets the same versions.
+ * after its pulls uses the same object, and so asks no registry twice.
  */
 final class ProjectImages {
   private final ExistingStack stack;
@@ -34,6 +34,7 @@ final class ProjectImages {
   private final Map<String, ImageName> names = new HashMap<>();
 
   private final Map<ImageName, ImageChoice> choices = new HashMap<>();
+  private final Map<ImageName, ImageChoice.Pull> pulls = new HashMap<>();
   private boolean keepsVersions;
 
   ProjectImages(
@@ -47,7 +48,7 @@ final class ProjectImages {
     this.options = options;
     this.report = report;
     registries = new ImageRegistries(stack.api(), options.withRegistryAuth(), report);
-    manager = new ManagerImages(stack, registries, node.isCalled());
+    manager = new ManagerImages(stack, registries, node.isCalled(), node.isOtherManager());
     platforms = new PlatformSettings(manager, node.id());
   }
 
@@ -78,7 +79,11 @@ final class ProjectImages {
         users.stream().map(this::policy).max(Comparator.naturalOrder()).orElseThrow();
     boolean built = users.stream().anyMatch(ProjectImages::isBuilt);
     return new ImageChoice(
-        deployed, new ImageChoice.Request(policy, built, keepsVersions), manager, report);
+        deployed,
+        new ImageChoice.Request(
+            policy, built, keepsVersions, pulls.getOrDefault(name, ImageChoice.Pull.NONE)),
+        manager,
+        report);
   }
 
   private static boolean isBuilt(PlannedService service) {
@@ -106,8 +111,8 @@ final class ProjectImages {
 
   /** Compose names a build PROJECT-SERVICE, and its name for the project may not be the stack's. */
   private String builtName(PlannedService service) {
-    String own = stack.name() + "-" + service.key;
-    String usual = project.defaultName() + "-" + service.key;
+    String own = stack.name() + project.separator() + service.key;
+    String usual = project.defaultName() + project.separator() + service.key;
     if (own.equals(usual) || !ImageName.isValid(own) || !ImageName.isValid(usual)) {
       return own;
     }
@@ -175,6 +180,7 @@ final class ProjectImages {
         .labels()
         .put(DeployedImages.NAME_LABEL, image.isSet() ? image.text() : name(service).text());
     choice.deployed().number(version, service.labels());
+    choice.record(service.labels());
     platforms.translate(service, version, choice);
     // Other tasks try another node after a rejection.
     if (version.local()
@@ -221,12 +227,17 @@ final class ProjectImages {
           .get("image")
           .refuse("its tasks still run another version: first complete or roll back its update");
     }
-    List<String> ids = running.stream().flatMap(ImageChoice::imageId).distinct().toList();
+    List<String> ids = running.stream().flatMap(ProjectImages::imageId).distinct().toList();
     return version.isPinned() || ids.size() != 1
         ? version
         : manager
-            .version(name, manager.inspect(ids.getFirst()))
+            .version(name, manager.inspect(ids.getFirst()), choice(service).mayAskRegistry())
             .orElse(new ImageVersion(ids.getFirst(), true));
+  }
+
+  private static Stream<String> imageId(Tasks.Task task) {
+    return Stream.ofNullable(task.status().containerStatus())
+        .flatMap(status -> Stream.ofNullable(status.imageId()));
   }
 
   /** Call it when the service has its constraints. */
@@ -264,11 +275,8 @@ final class ProjectImages {
     List<ImageName> missing =
         services.stream()
             .filter(service -> choice(service).mayAskRegistry() && platforms.fitsManager(service))
-            .map(service -> ImageVersion.of(service.spec))
-            .filter(ImageVersion::hasDigest)
-            .map(version -> ImageName.of(version.reference()))
+            .flatMap(this::missing)
             .distinct()
-            .filter(image -> !manager.has(image.text()))
             .toList();
     return missing.isEmpty() || stack.fromEngine("/images/json").isMissingNode()
         ? List.of()
@@ -277,14 +285,26 @@ final class ProjectImages {
             .toList();
   }
 
+  private Stream<ImageName> missing(PlannedService service) {
+    ImageVersion version = ImageVersion.of(service.spec);
+    if (choice(service).pullsTag()) {
+      return Stream.of(name(service));
+    }
+    return version.hasDigest() && !manager.has(version.reference())
+        ? Stream.of(ImageName.of(version.reference()))
+        : Stream.empty();
+  }
+
+  /** After the pull of a tag, the next plan chooses its version again. */
+  void onPulled(ImageName image, boolean succeeded) {
+    if (!image.hasDigest()) {
+      pulls.put(image, succeeded ? ImageChoice.Pull.DONE : ImageChoice.Pull.FAILED);
+      choices.remove(image);
+    }
+  }
+
   /** The headers with the user's login for the service's image, if the flag asks for that. */
   Map<String, String> login(PlannedService service) {
     return registries.login(name(service));
-  }
-
-  /** See {@link ImageChoice#moveTag}. */
-  void tag(PlannedService service) {
-    ImageChoice choice = choice(service);
-    choice.version().filter(ImageVersion.of(service.spec)::equals).ifPresent(choice::moveTag);
   }
 }

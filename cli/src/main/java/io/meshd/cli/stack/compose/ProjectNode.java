@@ -68,6 +68,15 @@ final class ProjectNode {
     return id.equals(stack.calledNode());
   }
 
+  /** Whether it is another manager, on which a deploy would see the project's images. */
+  boolean isOtherManager() {
+    Nodes.Node node = stack.nodes().get(id);
+    return !isCalled()
+        && node != null
+        && node.spec().is(NodeRole.MANAGER)
+        && stack.runsContainers(id);
+  }
+
   String hostname() {
     return stack.hostname(id);
   }

@@ -246,7 +246,7 @@ final class EngineImages implements ImageStore {
   }
 
   /** The image's name without tag and digest. */
-  private static String name(String image) {
+  static String name(String image) {
     String plain = image.replaceFirst("@.*", "");
     int colon = plain.lastIndexOf(':');
     return colon > plain.lastIndexOf('/') ? plain.substring(0, colon) : plain;

@@ -112,7 +112,7 @@ public final class EngineLabels {
   }
 
   /** Reads a list of pairs (moby, daemon/containerd, LayerStoreStatus). */
-  private static boolean keepsImagesInContainerd(JsonNode driverStatus) {
+  public static boolean keepsImagesInContainerd(JsonNode driverStatus) {
     return driverStatus
         .valueStream()
         .anyMatch(pair -> pair.path(1).asText().startsWith("io.containerd.snapshotter"));
