@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -175,6 +176,21 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
     pass(100);
     assertEquals("completed", meshctl("service inspect --format {{.UpdateStatus.State}} s_db"));
     assertEquals(task, running("s_db"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"v1", "run=20s"})
+  void scalingToZeroKeepsThePlainServicesLastTask(String script) {
+    compose("{db: {command: [%s], restart: 'no'}, web: {scale: 2}}".formatted(script)).orFail();
+    String task = running("s_db").getFirst();
+    pass(60);
+    meshctl("service scale s_db=0 s_web=0");
+    pass(60);
+    assertEquals(List.of(), running("s_db"));
+    assertEquals(Set.of(task), machine.state().tasks().keySet());
+    assertTrue(findings().contains("no service is missing tasks"), this::findings);
+    meshctl("service scale s_db=1");
+    assertEquals(1, running("s_db").size());
   }
 
   @Test

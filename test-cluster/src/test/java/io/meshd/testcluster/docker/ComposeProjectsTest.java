@@ -289,7 +289,9 @@ class ComposeProjectsTest {
     project.sh("docker rm -f named-web-1");
 
     // It has the task's labels and name, and must outlast the removal of the tasks' containers.
-    project.sh("meshctl service scale -d named_db=0");
+    project.sh("meshctl service scale named_db=0");
+    project.sh(
+        "docker ps -aqf label=com.docker.swarm.service.name=named_db -f status=exited | grep .");
     await().untilAsserted(() -> project.sh("docker create --name base copy"));
     project.sh("meshctl stack rm named");
     await()

@@ -223,9 +223,27 @@ final class ServiceTasks {
   }
 
   private void remove(Slot slot, Map<Long, Slot> bySlot) {
-    slot.tasks.forEach(
-        task -> plan.end(task, slotBuilder.drains(task) ? TaskState.SHUTDOWN : TaskState.REMOVE));
+    TaskRecord kept = keptTask(slot);
+    for (TaskRecord task : slot.tasks) {
+      boolean stays = task.equals(kept) || slotBuilder.drains(task);
+      plan.end(task, stays ? TaskState.SHUTDOWN : TaskState.REMOVE);
+    }
     bySlot.remove(slot.number);
+  }
+
+  /**
+   * The last task with a container, if a plain Compose service is scaled to 0. As after {@code
+   * docker compose stop}, that container protects its volumes from a prune.
+   */
+  private @Nullable TaskRecord keptTask(Slot slot) {
+    if (!ComposeLabels.isPlain(service.spec().taskTemplate())
+        || ServiceSpecs.replicas(service.spec()) > 0) {
+      return null;
+    }
+    return slot.tasks.stream()
+        .filter(task -> task.status().containerId() != null)
+        .findFirst()
+        .orElse(slot.lastPlaced());
   }
 
   /**
