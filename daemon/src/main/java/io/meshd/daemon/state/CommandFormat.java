@@ -167,7 +167,10 @@ public final class CommandFormat {
   /** Published ports that connect from the nodes' addresses on the ingress network. */
   public static final int INGRESS_SOURCE = 17;
 
-  /** Services that stop for a migration, and nodes that tell their default address for ports. */
+  /**
+   * Services that stop for a migration, containers on the networks of their node's Compose
+   * projects, and nodes that tell their default address for ports.
+   */
   public static final int COMPOSE_ORDER = 17;
 
   /** Services that know the deploy which last changed them. */

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
@@ -59,6 +60,14 @@ public record NetworkRecord(
 
   /** The label or driver option with the policy of services that have none of their own. */
   public static final String DEFAULT_POLICY = LabelKeys.DEFAULT_POLICY;
+
+  /**
+   * Whether users' containers can join on some node: on any if it is attachable, or else on the
+   * node of its Compose project. The managers check the node.
+   */
+  public boolean admitsContainers() {
+    return attachable || labels.containsKey(ComposeLabels.NODE);
+  }
 
   /** allow, deny or audit. */
   public String defaultPolicy() {

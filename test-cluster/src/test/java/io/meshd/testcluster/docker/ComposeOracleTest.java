@@ -3,8 +3,10 @@ package io.meshd.testcluster.docker;
 import static io.meshd.testcluster.docker.ProjectDirectory.assertSays;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.Scenario;
@@ -111,6 +113,24 @@ class ComposeOracleTest {
 
   @Test
   @Order(2)
+  void containersJoinTheNetworkOnlyOnTheProjectsNode() {
+    String run = "docker run --rm --network %s_default busybox wget -qO- http://db/";
+    for (String socket : List.of("/run/docker.sock", "/run/meshd/meshd.sock")) {
+      for (String name : List.of("oracle", "shop")) {
+        assertEquals(
+            "db", meshd.directory().sh("DOCKER_HOST=unix://" + socket + " " + run.formatted(name)));
+      }
+    }
+    CommandResult refused =
+        meshd
+            .directory()
+            .run("n2", "DOCKER_HOST=unix:///run/meshd/meshd.sock " + run.formatted("shop"));
+    assertTrue(
+        !refused.ok() && refused.err().contains("not manually attachable"), refused::toString);
+  }
+
+  @Test
+  @Order(3)
   @LongTier
   void editedEnvFile() {
     compareAfter(
@@ -124,7 +144,7 @@ class ComposeOracleTest {
   }
 
   @Test
-  @Order(3)
+  @Order(4)
   void newImage() {
     compareAfter(
         () -> {
@@ -137,7 +157,7 @@ class ComposeOracleTest {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   @LongTier
   void removalAndNewDeploy() {
     compareAfter(
@@ -163,13 +183,13 @@ class ComposeOracleTest {
 
   /** The failures come last, because a deploy watches a service longer after one. */
   @Test
-  @Order(5)
+  @Order(6)
   void crash() {
     compareAfter(() -> both.forEach(ObservedProject::crashDatabase), List.of("db"), DB_LAYER);
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   @LongTier
   void restartOfDockerd() {
     compareAfter(
@@ -183,7 +203,7 @@ class ComposeOracleTest {
   }
 
   @Test
-  @Order(7)
+  @Order(8)
   @LongTier
   void reboot() {
     compareAfter(

@@ -91,7 +91,8 @@ public final class ComposePlan implements DeployPlan {
     images =
         earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);
     networks =
-        new ProjectNetworks(stack, root.get("networks"), new ProjectNames(stack.name(), all));
+        new ProjectNetworks(
+            stack, node.id(), root.get("networks"), new ProjectNames(stack.name(), all));
     payloads =
         List.of(
             new ProjectPayloads("Secret", root, stack, project),

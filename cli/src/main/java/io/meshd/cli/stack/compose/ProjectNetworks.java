@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ final class ProjectNetworks {
           "encrypted|io\\.meshd\\..*|com\\.docker\\.network\\.driver\\.(mtu|overlay\\..*)");
 
   private final ExistingStack stack;
+  private final String nodeId;
   private final Setting declared;
   private final ProjectNames names;
   private final Set<String> internal = new HashSet<>();
@@ -34,7 +36,8 @@ final class ProjectNetworks {
   /** The requests for the networks that do not exist yet, by name. */
   private final Map<String, ObjectNode> missing = new TreeMap<>();
 
-  ProjectNetworks(ExistingStack stack, Setting declared, ProjectNames names) {
+  ProjectNetworks(ExistingStack stack, String nodeId, Setting declared, ProjectNames names) {
+    this.nodeId = nodeId;
     this.stack = stack;
     this.declared = declared;
     this.names = names;
@@ -97,6 +100,7 @@ final class ProjectNetworks {
     network.get("enable_ipv6").copyTo(request, "EnableIPv6");
     network.get("labels").copyTo(request, "Labels");
     stack.label(request);
+    request.withObject("/Labels").put(ComposeLabels.NODE, nodeId);
     network.get("driver_opts").copyTo(request, "Options");
     network
         .get("driver_opts")

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The labels that {@code stack deploy --compose} sets. They are stored, so none may change. */
 public final class ComposeLabels {
-  /** On every service of a project: the ID of the project's node. */
+  /**
+   * On every service of a project: the ID of the project's node. On a network, it lets that node's
+   * containers join.
+   */
   public static final String NODE = "meshd.compose.node";
 
   /** On a service with Compose's life cycle. Those that 0.7 deployed lack it, and have Swarm's. */

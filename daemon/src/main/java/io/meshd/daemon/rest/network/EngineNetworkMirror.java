@@ -124,7 +124,7 @@ public final class EngineNetworkMirror {
    *     Engine has another network of that name
    */
   public void ensure(NetworkRecord network, ClusterState state) throws IOException {
-    if (!network.attachable()) {
+    if (!network.admitsContainers()) {
       throw notAttachable(network.name());
     }
     if (!network.internal()) {

@@ -1,7 +1,9 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -84,7 +86,8 @@ final class EndpointTransitions {
     NetworkRecord network = draft.network(command.network());
     if (network.swarm() != null && command.address() != null) {
       AdoptionTransitions.release(draft, network, command.address());
-    } else {
+    } else if (!draft.means(CommandFormat.COMPOSE_ORDER)
+        || !node.id().equals(network.labels().get(ComposeLabels.NODE))) {
       requireAttachable(network);
     }
     requireSupport(node, network);

@@ -128,7 +128,7 @@ final class NetworkDriver {
           "subnet %s belongs to network %s, not to %s"
               .formatted(overlay.subnet(), overlay.name(), network.overlay()));
     }
-    if (!overlay.attachable() && !forTasks) {
+    if (!overlay.admitsContainers() && !forTasks) {
       throw new IOException("network " + overlay.name() + " not manually attachable");
     }
   }

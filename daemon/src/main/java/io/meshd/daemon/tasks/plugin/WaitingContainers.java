@@ -93,7 +93,7 @@ final class WaitingContainers implements AutoCloseable {
   private static Map<String, String> attachable(ClusterState state) {
     Map<String, String> ids = new HashMap<>();
     state.networks().values().stream()
-        .filter(network -> network.attachable())
+        .filter(network -> network.admitsContainers())
         .forEach(network -> ids.put(network.name(), network.id()));
     state.nodeLocalNetworks().values().stream()
         .filter(network -> Boolean.TRUE.equals(network.request().attachable()))
