@@ -69,12 +69,12 @@ public final class ApiClient {
   }
 
   /** A client that asks as another program would; {@code version} is a prefix such as /v1.47. */
-  public ApiClient as(String agent, String version) {
+  ApiClient as(String agent, String version) {
     return new ApiClient(host, httpOf(host, agent), version);
   }
 
   /** Opens the response to a GET whatever its status is, to pass it on. */
-  public UnixHttp.Answer relay(String path, Map<String, String> headers) {
+  UnixHttp.Answer relay(String path, Map<String, String> headers) {
     return send("GET", path, headers, null, false);
   }
 

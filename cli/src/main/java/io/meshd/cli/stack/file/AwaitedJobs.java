@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.http.ClientRequest;
 import io.meshd.cli.stack.plan.StartCondition;
 import java.util.Collection;
 import java.util.HashMap;

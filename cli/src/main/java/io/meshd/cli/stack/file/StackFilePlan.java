@@ -9,6 +9,8 @@ import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ClientRequest;
+import io.meshd.cli.http.RecordingSocket;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.PlanCheck;

@@ -1,9 +1,8 @@
-package io.meshd.cli.stack.file;
+package io.meshd.cli.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.http.HttpAnswer;
-import io.meshd.cli.http.ApiClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -20,7 +19,7 @@ import java.util.regex.Pattern;
  * @param target the rest of the path, with the query
  * @param headers by their names in lower case
  */
-record ClientRequest(
+public record ClientRequest(
     String method, String version, String target, Map<String, String> headers, JsonNode body) {
   private static final Pattern REQUEST_LINE =
       Pattern.compile("([A-Z]+) (/v[0-9.]+)?(/\\S*) HTTP/1[.]1");
@@ -51,26 +50,26 @@ record ClientRequest(
   }
 
   /** Without the query. */
-  String path() {
+  public String path() {
     return target.split("[?]", 2)[0];
   }
 
   /** The objects that it concerns, such as /services. */
-  String collection() {
+  public String collection() {
     return path().replaceFirst("(?<=.)/.*", "");
   }
 
-  boolean creates() {
+  public boolean creates() {
     return path().equals(collection() + "/create");
   }
 
   /** The name in the body of a request that creates or updates. */
-  String name() {
+  public String name() {
     return body.path("Name").asText();
   }
 
   /** The header with the registry's credentials, if it has one. */
-  Map<String, String> login() {
+  public Map<String, String> login() {
     String login = headers.getOrDefault(LOGIN, "");
     return login.isEmpty() ? Map.of() : Map.of("X-Registry-Auth", login);
   }
@@ -79,7 +78,7 @@ record ClientRequest(
    * The daemon completes a spec by its sender and by the API's version, so meshctl uses the
    * client's.
    */
-  ApiClient sender(ApiClient api) {
+  public ApiClient sender(ApiClient api) {
     return api.as(headers.getOrDefault("user-agent", ""), version);
   }
 }

@@ -1,11 +1,10 @@
-package io.meshd.cli.stack.file;
+package io.meshd.cli.http;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.http.ApiClient;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -28,7 +27,7 @@ import java.util.regex.Pattern;
  * A private socket for Docker's stack client. It forwards reads to the daemon, and records writes
  * as if they had succeeded. Only this user can enter its directory.
  */
-final class RecordingSocket implements AutoCloseable {
+public final class RecordingSocket implements AutoCloseable {
   private static final Pattern WRITE =
       Pattern.compile(
           "POST /(networks|secrets|configs|services)/create|POST /(secrets|configs|services)/[^/]+/update|DELETE /services/[^/]+");
@@ -46,7 +45,7 @@ final class RecordingSocket implements AutoCloseable {
     }
   }
 
-  RecordingSocket(ApiClient api) throws IOException {
+  public RecordingSocket(ApiClient api) throws IOException {
     this.api = api;
     Path directory = Files.createTempDirectory("meshctl");
     socket = directory.resolve("s");
@@ -59,12 +58,12 @@ final class RecordingSocket implements AutoCloseable {
   }
 
   /** For the client's {@code --host}. */
-  String host() {
+  public String host() {
     return "unix://" + socket;
   }
 
   /** In the order of their arrival. */
-  List<ClientRequest> writes() {
+  public List<ClientRequest> writes() {
     return List.copyOf(writes);
   }
 
