@@ -39,6 +39,7 @@ public final class RecordingSocket implements AutoCloseable {
   private final ServerSocketChannel server;
   private final List<ClientRequest> writes = new CopyOnWriteArrayList<>();
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Response(int status, Map<String, String> headers, byte[] body) {
     static Response json(int status, Object body) {
       return new Response(status, Map.of("content-type", "application/json"), Json.bytes(body));
