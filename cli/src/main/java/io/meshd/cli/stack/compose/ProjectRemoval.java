@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,7 +61,7 @@ public final class ProjectRemoval {
     stops.await(this::tasksOfRemoved);
     while (!services.isEmpty()) {
       for (String name : unneeded()) {
-        remove("service", name, services.remove(name).path("ID").asText());
+        remove("service", name, Objects.requireNonNull(services.remove(name)).path("ID").asText());
       }
       stops.await(this::tasksOfRemoved);
     }
