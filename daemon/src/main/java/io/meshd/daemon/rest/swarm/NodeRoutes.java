@@ -25,6 +25,9 @@ import java.util.Set;
 
 /** {@code /nodes}. */
 public final class NodeRoutes {
+  private static final int LOG_EXIT_POLLS = 50;
+  private static final long LOG_EXIT_POLL_MILLIS = 100;
+
   private static final Set<String> FILTERS =
       Set.of("id", "name", "role", "membership", "node.label", "label");
 
@@ -120,10 +123,21 @@ public final class NodeRoutes {
         spec.availability().toLowerCase(Locale.ROOT));
   }
 
-  private void remove(Exchange exchange, Proposer proposer) {
+  /** Waits a moment, so that {@code node rm} works directly after {@code node demote}. */
+  private boolean staysInLog(NodeRecord demoted) throws InterruptedException {
+    for (int i = 0; i < LOG_EXIT_POLLS; i++) {
+      Managers managers = cluster.control().managers();
+      if (managers == null || !managers.isMember(demoted.id())) {
+        return false;
+      }
+      Thread.sleep(LOG_EXIT_POLL_MILLIS);
+    }
+    return true;
+  }
+
+  private void remove(Exchange exchange, Proposer proposer) throws InterruptedException {
     NodeRecord node = Lookup.node(proposer.state(), exchange.param("id"));
-    Managers managers = cluster.control().managers();
-    if (!node.manager() && managers != null && managers.isMember(node.id())) {
+    if (!node.manager() && staysInLog(node)) {
       // The node is demoted, but not yet removed from the log.
       throw ClusterAccess.refused(
           Outcome.Reason.FAILED_PRECONDITION,
