@@ -20,10 +20,10 @@ final class SourceChanges {
 
   /** The value of {@link ServiceRecord#ingressSource} for a spec that a user has sent. */
   static @Nullable Boolean ingressSource(Draft draft, ServiceSpec spec) {
-    return draft.means(CommandFormat.INGRESS_SOURCE)
-            && ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec))
-        ? true
-        : null;
+    if (!draft.means(CommandFormat.INGRESS_SOURCE)) {
+      return null;
+    }
+    return ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec)) ? true : null;
   }
 
   /** Marks the tasks of a service whose update has changed the source of existing ports. */
