@@ -34,10 +34,20 @@ final class Verdicts {
 
   private final Set<String> paused = new HashSet<>();
 
+  /** IDs of the nodes that respond to the poll, or to the gossip of one that does. */
+  private final Set<String> heard = new HashSet<>();
+
   Verdicts(ClusterView view) {
     this.view = view;
     bySubject = view.findings().stream().collect(Collectors.groupingBy(Finding::subject));
-    for (var last : view.readings().values()) {
+    for (var entry : view.readings().entrySet()) {
+      var last = entry.getValue();
+      if (last.reading() != null && last.silent() == null) {
+        heard.add(entry.getKey());
+        last.reading().members().stream()
+            .filter(member -> member.state().equals("alive"))
+            .forEach(member -> heard.add(member.id()));
+      }
       Observed observed =
           last.reading() == null || last.silent() != null ? null : last.reading().observed();
       if (observed != null) {
@@ -116,11 +126,12 @@ final class Verdicts {
     return paused.contains(task.id()) && !task.status().state().terminal();
   }
 
-  /** Whether traffic avoids the task's node, or without a leader gossip contradicts the state. */
+  /** Whether traffic avoids the task's node, or without a leader nothing confirms the state. */
   boolean isUnknown(TaskRecord task) {
     TaskRecord live = view.live().tasks().getOrDefault(task.id(), task);
     return !task.status().state().terminal()
         && (ServiceCondition.isAvoided(view.live().nodes().get(task.nodeId()))
-            || (task.serving() && !live.serving()));
+            || (task.serving() && !live.serving())
+            || (view.staleMillis() != null && task.serving() && !heard.contains(task.nodeId())));
   }
 }

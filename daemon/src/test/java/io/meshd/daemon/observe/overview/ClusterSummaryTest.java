@@ -115,6 +115,15 @@ class ClusterSummaryTest {
     assertEquals("no_leader", requireNonNull(stale.findings()).getFirst().code());
   }
 
+  /** As after a power cut, when this manager's gossip has never seen the others. */
+  @Test
+  void withoutLeaderTaskIsUnknownUnlessItsNodeIsHeard() {
+    runOnSecondNode();
+    assertEquals(0, overview(Map.of(), 5000L).services().getFirst().running());
+    Reading own = reading(List.of(new Member("n2", "alive", 1L)), List.of(), List.of());
+    assertEquals(1, overview(Map.of("n1", fresh(own)), 5000L).services().getFirst().running());
+  }
+
   @Test
   void completedTaskIsNoProblem() {
     runOnSecondNode();
