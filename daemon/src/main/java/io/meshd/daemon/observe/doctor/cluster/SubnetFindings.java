@@ -80,6 +80,12 @@ public final class SubnetFindings {
     // Nodes have addresses only on the networks that published ports lead to.
     if (without.isEmpty() || without.size() == nodes.size()) {
       notes.warning(FindingCode.SUBNET_FULL, text + ": further tasks stay pending", fix);
+    } else if (network.ingress() && !hasTasks(network, state)) {
+      notes.warning(
+          FindingCode.SUBNET_FULL,
+          "%s, and none for %s: tasks see the clients of its published ports come from 248.0.0.0/8"
+              .formatted(text, String.join(", ", without)),
+          "recreate the ingress network with a larger --subnet");
     } else {
       notes.error(
           FindingCode.SUBNET_FULL,
@@ -87,5 +93,11 @@ public final class SubnetFindings {
               .formatted(text, String.join(", ", without)),
           fix);
     }
+  }
+
+  private static boolean hasTasks(NetworkRecord network, ClusterState state) {
+    return state.tasks().values().stream()
+        .flatMap(task -> task.attachments().stream())
+        .anyMatch(attachment -> attachment.networkId().equals(network.id()));
   }
 }

@@ -41,6 +41,20 @@ class SubnetFindingsTest {
         findings());
   }
 
+  @Test
+  void fullIngressWithoutTasksOnlyChangesTheNewNodesAddress() {
+    cluster.done(
+        TestCluster.createService(
+            "s", TestCluster.with(TestCluster.spec("web", 0), "vip", TestCluster.port(80, 80))));
+    IntStream.rangeClosed(3, 253).forEach(cluster::node);
+
+    assertEquals(
+        List.of(
+            "WARNING subnet_full network/ingress: network ingress has 0 of 256 addresses free, and"
+                + " none for host253: tasks see the clients of its published ports come from 248.0.0.0/8"),
+        findings());
+  }
+
   private void addTasks(int from, int to) {
     cluster.done(
         new Command.CreateTasks(
