@@ -25,6 +25,11 @@ public final class IngressSource {
     return Boolean.TRUE.equals(service.ingressSource()) && isAsked(port);
   }
 
+  /** Whether it is an ingress port that connects from the task's overlay. */
+  public static boolean usesOverlay(ServiceRecord service, PortConfig port) {
+    return ServiceSpecs.ingress(port) && !isWanted(service, port);
+  }
+
   /** The service's ports that are to connect from the ingress network. */
   public static List<PortConfig> ports(ServiceRecord service) {
     return service.ports().stream().filter(port -> isWanted(service, port)).toList();

@@ -8,7 +8,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Says that an update has changed the client address of ports that 0.8 stored. */
+/** Says that an update has moved the client address of existing ports off the tasks' overlay. */
 final class SourceWarning {
   private SourceWarning() {}
 
@@ -20,7 +20,8 @@ final class SourceWarning {
     }
     List<String> ports = IngressSource.ports(now).stream().map(IngressSource::label).toList();
     List<String> changed =
-        IngressSource.awaitingUpdate(old).stream()
+        old.ports().stream()
+            .filter(port -> IngressSource.usesOverlay(old, port))
             .map(IngressSource::label)
             .filter(ports::contains)
             .toList();
@@ -28,9 +29,13 @@ final class SourceWarning {
         ? List.of()
         : List.of(
             ("service %s: nodes now connect to its tasks for %s from %s, and no longer from network %s. If its"
-                    + " server trusts the nodes' addresses, allow the new ones, or set client-address=overlay")
+                    + " server trusts the nodes' addresses, allow the new ones, or set client-address=overlay. Open connections and UDP sessions keep the old address until they end, or until `meshctl service update --force %s`")
                 .formatted(
-                    now.name(), IngressSource.describe(changed), source(state), overlay.name()));
+                    now.name(),
+                    IngressSource.describe(changed),
+                    source(state),
+                    overlay.name(),
+                    now.name()));
   }
 
   private static String source(ClusterState state) {

@@ -30,7 +30,7 @@ final class SourceChanges {
   static void onUpdate(Draft draft, ServiceRecord old, ServiceRecord updated) {
     Set<String> before =
         old.ports().stream()
-            .filter(port -> ServiceSpecs.ingress(port) && !IngressSource.isWanted(old, port))
+            .filter(port -> IngressSource.usesOverlay(old, port))
             .map(IngressSource::label)
             .collect(Collectors.toSet());
     List<String> changed = labels(updated).stream().filter(before::contains).toList();
