@@ -157,7 +157,10 @@ public final class StackDeploy extends CliCommand {
     // The client's lines would announce changes that are only planned.
     Optional<StackFilePlan> plan =
         StackFilePlan.read(
-            session(), argument(0), host -> docker.run(host, "deploy", flags, _ -> {}) == 0);
+            session(),
+            argument(0),
+            rollbackOnFailure,
+            host -> docker.run(host, "deploy", flags, _ -> {}) == 0);
     if (plan.isEmpty() && ComposeHint.helps(docker.lastErrors())) {
       session().err().println(ComposeHint.TEXT);
     }

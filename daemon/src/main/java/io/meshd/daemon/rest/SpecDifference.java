@@ -40,7 +40,19 @@ final class SpecDifference {
     SpecDifference difference = new SpecDifference();
     difference.compare(
         "", Json.MAPPER.valueToTree(old.spec()), Json.MAPPER.valueToTree(now.spec()));
-    return new DryRuns.Change(difference.fields, old.specVersion() != now.specVersion());
+    return new DryRuns.Change(
+        difference.fields, old.specVersion() != now.specVersion() || hasOutdatedTasks(now, after));
+  }
+
+  /** Any update resumes one that is paused or held back. */
+  private static boolean hasOutdatedTasks(ServiceRecord service, ClusterState state) {
+    return service.mayBeUpdating()
+        && state.tasks().values().stream()
+            .anyMatch(
+                task ->
+                    task.serviceId().equals(service.id())
+                        && task.running()
+                        && !service.isUpToDate(task));
   }
 
   private void compare(String path, JsonNode old, JsonNode now) {

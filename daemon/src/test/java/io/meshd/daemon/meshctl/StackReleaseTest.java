@@ -2,6 +2,7 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Objects;
@@ -50,6 +51,54 @@ class StackReleaseTest extends MeshctlOnSimulation {
     givenStack("old" + port);
 
     deploy("renamed" + port, "--prune").assertPrints("Removing service s_old", "is deployed");
+  }
+
+  @Test
+  void failedMigrationPrunesOnlyWhatANewServiceMayReplace() {
+    String port = "web: {EndpointSpec: {Ports: [{PublishedPort: 8080, TargetPort: 80}]}}";
+    givenStack(release("v1 exit=0", "v1", "v1") + "side: {}\n" + port);
+
+    deploy(release("exit=1", "v2", "v2"), "--prune")
+        .assertFails("no rollback restores them: s_web");
+    assertEquals(1, running("s_side").size());
+
+    deploy(release("v2 exit=0", "v2", "v2"), "--prune").assertPrints("Removing service s_side");
+  }
+
+  @Test
+  void dryRunWarnsOfAnAwaitedServiceThatDoesNotExist() {
+    MeshctlResult result = deploy("web: {Labels: {io.meshd.wait-for: migrat}}", "--dry-run");
+
+    assertEquals(
+        "WARNING: service s_web would wait for service s_migrat, which does not exist",
+        result.err().strip());
+  }
+
+  @Test
+  void updateThatWaitsForAJobWarnsAndIsResumedByTheNextDeploy() {
+    givenRelease();
+
+    MeshctlResult held =
+        run("service update -d --args v2 --label-add io.meshd.wait-for=migrate s_worker");
+    pass(60);
+
+    assertTrue(
+        held.err().contains("s_worker gets no new tasks, because it waits for s_migrate"),
+        held.err());
+    deploy(release("v1 exit=0", "v1", "v2"), "--dry-run")
+        .assertPrints(
+            "Would update service s_worker, and replace its tasks\n  Labels.io.meshd.wait-for\n  after");
+  }
+
+  @Test
+  void leavingTheOverlayAddressSaysThatOpenSessionsKeepIt() {
+    meshctl("network create -d overlay net");
+    givenService(
+        "dns", "--network net -p published=53,target=53,protocol=udp,client-address=overlay", "");
+
+    String warning = run("service update -d --publish-add 53:53/udp dns").err();
+
+    assertTrue(warning.contains("UDP sessions keep the old address"), warning);
   }
 
   @Test

@@ -48,6 +48,17 @@ final class AwaitedJobs {
     return dependencies;
   }
 
+  /** The awaited services that the file lacks, each with one that waits for it. */
+  Map<String, String> outside() {
+    Map<String, String> outside = new TreeMap<>();
+    for (ClientRequest service : services.values()) {
+      names(service).stream()
+          .filter(name -> !services.containsKey(name))
+          .forEach(name -> outside.put(name, service.name()));
+    }
+    return outside;
+  }
+
   static boolean isJob(ClientRequest service) {
     JsonNode mode = service.body().path("Mode");
     return mode.hasNonNull("ReplicatedJob") || mode.hasNonNull("GlobalJob");
@@ -81,11 +92,13 @@ final class AwaitedJobs {
   }
 
   private List<ClientRequest> awaited(ClientRequest service) {
+    return names(service).stream().flatMap(name -> Stream.ofNullable(services.get(name))).toList();
+  }
+
+  private static List<String> names(ClientRequest service) {
     Map<String, String> labels = new HashMap<>();
     service.body().path("Labels").forEachEntry((key, value) -> labels.put(key, value.asText()));
-    return WaitFor.of(labels).stream()
-        .flatMap(name -> Stream.ofNullable(services.get(name)))
-        .toList();
+    return WaitFor.of(labels);
   }
 
   private static void removeFromLabel(ObjectNode labels, String stack, Set<String> jobs) {

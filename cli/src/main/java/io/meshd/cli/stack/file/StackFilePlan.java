@@ -24,8 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,33 +40,46 @@ public final class StackFilePlan implements DeployPlan {
   private final ApiClient api;
   private final PrintStream out;
 
-  /** The IDs and names of the services that are pruned. */
+  /** The IDs and names of the services that are pruned first. */
   private final Map<String, String> removed = new LinkedHashMap<>();
+
+  /** Like {@link #removed}, for those that stay until the deploy has succeeded. */
+  private final Map<String, String> removedLast = new LinkedHashMap<>();
 
   /** The requests for networks, secrets and configs. */
   private final List<ClientRequest> others = new ArrayList<>();
 
   private final Map<String, ClientRequest> services = new TreeMap<>();
   private final Map<String, Map<String, StartCondition>> dependencies;
+  private final Map<String, String> awaitedOutside;
 
   /** Null if some managers are too old to check a whole deploy. */
   private final @Nullable PlanCheck check;
 
-  private StackFilePlan(Session session, String stack, List<ClientRequest> writes) {
+  private StackFilePlan(
+      Session session, String stack, List<ClientRequest> writes, boolean undoable) {
     this.session = session;
     out = session.out();
     api = writes.isEmpty() ? session.api() : writes.getLast().sender(session.api());
+    List<JsonNode> pruned = new ArrayList<>();
     for (ClientRequest write : writes) {
       if (write.method().equals("DELETE")) {
-        JsonNode service = session.api().getTree(write.path());
-        removed.put(service.path("ID").asText(), service.at("/Spec/Name").asText());
+        pruned.add(session.api().getTree(write.path()));
       } else if (write.collection().equals(Paths.SERVICES)) {
         services.put(write.name(), write);
       } else {
         others.add(write);
       }
     }
-    dependencies = new AwaitedJobs(services.values(), stack).dependencies();
+    AwaitedJobs order = new AwaitedJobs(services.values(), stack);
+    dependencies = order.dependencies();
+    awaitedOutside = order.outside();
+    boolean keepsOldRelease =
+        undoable || dependencies.values().stream().anyMatch(targets -> !targets.isEmpty());
+    for (JsonNode service : pruned) {
+      (keepsOldRelease && !holdsResources(service) ? removedLast : removed)
+          .put(service.path("ID").asText(), service.at("/Spec/Name").asText());
+    }
     check =
         NodeVersions.olderManagers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
     if (check != null && !check.errors().isEmpty()) {
@@ -74,17 +89,25 @@ public final class StackFilePlan implements DeployPlan {
     }
   }
 
+  /** Whether a service has ports, addresses or data, which a renamed one may take over. */
+  private static boolean holdsResources(JsonNode service) {
+    return Stream.of(
+            "/EndpointSpec/Ports", "/EndpointSpec/Addresses", "/TaskTemplate/ContainerSpec/Mounts")
+        .anyMatch(path -> !service.at("/Spec" + path).isEmpty());
+  }
+
   /**
    * Runs the client, and lets the manager check its requests.
    *
+   * @param undoable whether a failure is to be rolled back
    * @param client runs {@code docker stack deploy} against a host, and returns whether it succeeded
    * @return empty if the client has failed, and has said why
    */
   public static Optional<StackFilePlan> read(
-      Session session, String stack, Predicate<String> client) {
+      Session session, String stack, boolean undoable, Predicate<String> client) {
     try (RecordingSocket socket = new RecordingSocket(session.api())) {
       return client.test(socket.host())
-          ? Optional.of(new StackFilePlan(session, stack, socket.writes()))
+          ? Optional.of(new StackFilePlan(session, stack, socket.writes(), undoable))
           : Optional.empty();
     } catch (IOException e) {
       throw new Failure(
@@ -94,13 +117,7 @@ public final class StackFilePlan implements DeployPlan {
 
   private List<DryRuns.Call> calls() {
     List<DryRuns.Call> calls = new ArrayList<>();
-    removed.forEach(
-        (id, name) ->
-            calls.add(
-                new DryRuns.Call(
-                    DryRuns.REMOVE_SERVICE,
-                    "service " + name,
-                    Json.MAPPER.createObjectNode().put("Name", id))));
+    removed.forEach((id, name) -> calls.add(removal(id, name)));
     for (ClientRequest write : others) {
       calls.add(
           write.collection().equals(Paths.NETWORKS)
@@ -116,7 +133,13 @@ public final class StackFilePlan implements DeployPlan {
                         write.creates() ? write.path() : DryRuns.UPDATE_SERVICE,
                         subject(write),
                         write.body())));
+    removedLast.forEach((id, name) -> calls.add(removal(id, name)));
     return calls;
+  }
+
+  private static DryRuns.Call removal(String id, String name) {
+    return new DryRuns.Call(
+        DryRuns.REMOVE_SERVICE, "service " + name, Json.MAPPER.createObjectNode().put("Name", id));
   }
 
   /** Such as "network shop_front". */
@@ -128,6 +151,16 @@ public final class StackFilePlan implements DeployPlan {
   public void printDryRun() {
     PlanCheck checked = Objects.requireNonNull(check);
     checked.warnings().forEach(warning -> session.err().println("WARNING: " + warning));
+    awaitedOutside.forEach(
+        (awaited, service) -> {
+          if (session.api().find(Paths.SERVICES, awaited, "") == null) {
+            session
+                .err()
+                .println(
+                    "WARNING: service %s would wait for service %s, which does not exist"
+                        .formatted(service, awaited));
+          }
+        });
     removed.values().forEach(name -> out.println("Would remove service " + name));
     checked.printOthers(out);
     dependencies.forEach(
@@ -142,17 +175,14 @@ public final class StackFilePlan implements DeployPlan {
             out.println("  after " + String.join(", ", targets.keySet()));
           }
         });
+    removedLast.values().forEach(name -> out.println("Would then remove service " + name));
     out.println("Nothing was changed");
   }
 
   /** Prunes first, as Docker does: a new service may need the ports of a removed one. */
   @Override
   public void prepare() {
-    removed.forEach(
-        (id, name) -> {
-          out.println("Removing service " + name);
-          api.call("DELETE", Paths.SERVICES + "/" + id, null);
-        });
+    removed.forEach(this::remove);
     for (ClientRequest write : others) {
       if (write.creates()) {
         out.println("Creating " + subject(write));
@@ -165,6 +195,24 @@ public final class StackFilePlan implements DeployPlan {
     }
     resolve(Paths.SECRETS, "Secret");
     resolve(Paths.CONFIGS, "Config");
+  }
+
+  private void remove(String id, String name) {
+    out.println("Removing service " + name);
+    api.call("DELETE", Paths.SERVICES + "/" + id, null);
+  }
+
+  @Override
+  public String recover(Set<String> failed) {
+    return removed.isEmpty()
+        ? ""
+        : "\nThese services were pruned already, and no rollback restores them: "
+            + String.join(", ", removed.values());
+  }
+
+  @Override
+  public void finish() {
+    removedLast.forEach(this::remove);
   }
 
   /** Gives the services the IDs that the stack's secrets or configs have now. */

@@ -209,6 +209,7 @@ final class ServiceRoutes {
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(EgressWarnings.of(spec, null));
+    warnings.addAll(AwaitedJobWarning.of(id, proposer.state()));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
 
@@ -307,6 +308,7 @@ final class ServiceRoutes {
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
     warnings.addAll(SourceWarning.of(service, proposer.state()));
+    warnings.addAll(AwaitedJobWarning.of(service.id(), proposer.state()));
     warnings.addAll(EgressWarnings.of(spec, service.spec()));
     warnings.addAll(
         RequestFields.printable(

@@ -75,6 +75,15 @@ public final class StartOrder {
         .anyMatch(task -> !task.isOnLostNode(state.nodes()));
   }
 
+  /** The mistakes that are certain even during a deploy: the names of jobs. */
+  public List<String> awaitedJobs(ClusterState state, ServiceRecord service) {
+    return WaitFor.of(service.spec()).stream()
+        .filter(
+            name -> find(state, name).filter(target -> ServiceSpecs.job(target.spec())).isPresent())
+        .flatMap(name -> mistake(state, service, name).stream())
+        .toList();
+  }
+
   /** The name, with the reason why waiting for it may never end. */
   public Optional<String> mistake(ClusterState state, ServiceRecord service, String name) {
     ServiceRecord target = find(state, name).orElse(null);
@@ -93,7 +102,8 @@ public final class StartOrder {
                   .orElse(""));
     }
     if (ServiceSpecs.job(target.spec())) {
-      return Optional.of(name + ", which is a job and cannot be waited for");
+      return Optional.of(
+          name + ", which is a job, and only meshctl's stack deploy can wait for one");
     }
     if (leadsTo(state, target, service)) {
       return Optional.of(name + ", which in turn waits for " + service.name() + " (a cycle)");

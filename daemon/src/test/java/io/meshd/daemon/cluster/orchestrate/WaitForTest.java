@@ -128,6 +128,6 @@ class WaitForTest {
 
     apply(new Command.RemoveService(sim.at(), "db"));
     create("db", JOB, "");
-    assertWaits("s_db, which is a job and cannot be waited for");
+    assertWaits("s_db, which is a job, and only meshctl's stack deploy can wait for one");
   }
 }
