@@ -139,6 +139,19 @@ class StackReleaseTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void updateWithAStartOrderWaitsOnlyForTheAwaitedService() {
+    String file = "{api: {Script: %s, Labels: {io.meshd.wait-for: db}}, db: {Script: %s}}";
+    givenStack(file.formatted("v1", "v1"));
+    deploy(file.formatted("v2", "v1")).assertTookSeconds(5, 7);
+
+    deploy(file.formatted("v3", "v2 start=20s"), "--detach").orFail();
+    pass(15);
+    assertEquals(List.of("v2"), runningScripts("s_api"));
+    pass(15);
+    assertEquals(List.of("v3"), runningScripts("s_api"));
+  }
+
+  @Test
   void newTasksAreWatchedOnceAndBesideEachOther() {
     givenStack("{a: {Script: v1}, b: {Script: v1}}");
 

@@ -2,6 +2,7 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import java.util.List;
@@ -105,8 +106,10 @@ class StartOrderTest extends MeshctlOnSimulation {
             "v1", "v1 stop=6s, Mode: {%s: {}}, UpdateConfig: {Order: %s}".formatted(mode, order));
     givenStack(web + db("v1"));
     after(seconds, () -> deploy(db("v2 start=20s"), "--detach").orFail());
-    after(seconds + 19, () -> assertFalse(runningScripts("s_web").contains("v2 stop=6s")));
-    deploy(web.replace("v1", "v2")).assertPrints("waiting for service s_db", "is deployed");
+    after(seconds + 19, () -> assertFalse(runningScripts("s_web").contains("v2")));
+    // Like the updates of Docker's stack client, this one does not say what else will change.
+    run("service update --args v2 s_web").assertPrints("waiting for service s_db");
+    assertTrue(runningScripts("s_web").contains("v2"));
   }
 
   @Test

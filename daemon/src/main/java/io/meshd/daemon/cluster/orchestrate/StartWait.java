@@ -4,8 +4,10 @@ import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -21,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Decides which tasks of a service wait for the services of its label {@link WaitFor}: those of its
  * first start and of its updates, but no replacement of a task that failed or lost its node.
  *
- * <p>A deploy sends its services one by one, in any order. So an update also waits until its stack
- * has stopped changing, because the awaited service may be next.
+ * <p>Docker's client sends a stack's services one by one, in any order. So its update also waits
+ * until the stack has stopped changing, because the awaited service may be next.
  */
 final class StartWait {
   /** Longer than a client takes for a service, with its request to the registry. */
@@ -64,10 +66,19 @@ final class StartWait {
             ? firstStart && service.previousSpec() != null
             : service.mayBeUpdating() && tasks.stream().anyMatch(this::awaitsUpdate);
     ofUpdate =
-        obstacle == null && changing && !plan.hasPassed(endOfDeploy())
+        obstacle == null && changing && !wasSentInOrder() && !plan.hasPassed(endOfDeploy())
             ? names.getFirst() + ", in case the same deploy changes it"
             : obstacle;
     return changing || obstacle != null || RollingUpdate.active(service);
+  }
+
+  /** Whether meshctl has sent the spec from a stack file, and so after those that it waits for. */
+  private boolean wasSentInOrder() {
+    DeployMark deploy = service.deploy();
+    Map<String, String> labels = service.spec().labels();
+    return deploy != null
+        && deploy.current()
+        && (labels == null || !labels.containsKey(ComposeLabels.NODE));
   }
 
   private boolean awaitsUpdate(TaskRecord task) {
