@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether and when a task that ended by itself is restarted: Swarm's restart policy, with
- * longer waits for crash loops. Used by the leader, and by nodes that have no leader.
+ * longer waits for crash loops. Used by the leader, which skips the wait after a first failure, and
+ * by nodes that have no leader.
  */
 public final class RestartTiming {
   private RestartTiming() {}
@@ -43,6 +44,12 @@ public final class RestartTiming {
       return Duration.ofNanos(policy.delay());
     }
     return maxAttempts(policy) > 0 ? DEFAULT_DELAY : delay(crashes(newestFirst, now));
+  }
+
+  /** Whether the restart policy has a delay or a limit of attempts, so that Swarm's times hold. */
+  public static boolean setsTiming(Services.TaskSpec spec) {
+    Services.RestartPolicy policy = spec.restartPolicy();
+    return (policy != null && policy.delay() != null) || maxAttempts(policy) > 0;
   }
 
   /** Counts the crashes in a row of a slot's newest tasks, each within {@link #STABLE}. */

@@ -373,6 +373,11 @@ final class NodePicker {
     return recentFailures.rejectedBy(task);
   }
 
+  /** See {@link RecentFailures#isFirst}. */
+  boolean isFirstFailure(TaskRecord task, NodeRecord node) {
+    return recentFailures.isFirst(task, node);
+  }
+
   private int allTasks(NodeRecord node) {
     return loads.tasks(node.id()) + placed.tasks(node.id());
   }

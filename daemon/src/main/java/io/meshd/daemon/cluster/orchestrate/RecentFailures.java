@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -46,6 +47,11 @@ final class RecentFailures {
     final long specVersion;
     final Map<String, Integer> byNode = new HashMap<>();
     Instant last = Instant.EPOCH;
+
+    /** The state versions of the last two failures; 0 unless this leader has seen them happen. */
+    long lastVersion;
+
+    long previousVersion;
     int length;
     final Set<String> rejectedBy = new HashSet<>();
 
@@ -93,11 +99,12 @@ final class RecentFailures {
             streaks.remove(id);
           }
         });
+    boolean witnessed = known.version() > 0;
     known = state;
     failed.stream()
         .filter(task -> state.services().containsKey(task.serviceId()))
         .sorted(Comparator.comparing(TaskRecord::updatedAt))
-        .forEach(this::add);
+        .forEach(task -> add(task, witnessed));
   }
 
   private static boolean hasFailed(@Nullable TaskRecord task) {
@@ -106,7 +113,7 @@ final class RecentFailures {
             || task.status().state() == TaskState.REJECTED);
   }
 
-  private void add(TaskRecord task) {
+  private void add(TaskRecord task, boolean witnessed) {
     Instant at = Times.parse(task.updatedAt(), Instant.EPOCH);
     List<Streak> ofSlot =
         streaks
@@ -118,6 +125,8 @@ final class RecentFailures {
     }
     Streak streak = ofSlot.getLast();
     streak.byNode.merge(task.nodeId(), 1, Integer::sum);
+    streak.previousVersion = streak.lastVersion;
+    streak.lastVersion = witnessed ? task.version() : 0;
     streak.last = at;
     streak.length++;
     if (task.status().state() == TaskState.REJECTED) {
@@ -134,6 +143,16 @@ final class RecentFailures {
   Set<String> rejectedBy(TaskRecord task) {
     List<Streak> ofSlot = streaks.getOrDefault(task.serviceId(), Map.of()).get(task.slot());
     return ofSlot == null ? Set.of() : ofSlot.getLast().rejectedBy;
+  }
+
+  /**
+   * Whether the task's failure is the first in a row of its slot. Failures from before the node's
+   * last change, such as its return, or from before this leader's start do not count, because each
+   * reboot fails all tasks of a node.
+   */
+  boolean isFirst(TaskRecord task, NodeRecord node) {
+    List<Streak> ofSlot = streaks.getOrDefault(task.serviceId(), Map.of()).get(task.slot());
+    return ofSlot != null && ofSlot.getLast().previousVersion < node.version();
   }
 
   Counts of(ServiceRecord service, Instant now) {

@@ -345,9 +345,18 @@ final class SlotBuilder {
         && !ServiceSpecs.global(service.spec());
   }
 
+  /** Whether the task's failure is its slot's first, and its policy sets no delay or attempts. */
+  private boolean skipsDelay(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null
+        && task.status().state() == TaskState.FAILED
+        && !RestartTiming.setsTiming(task.spec())
+        && placement.isFirstFailure(task, node);
+  }
+
   /** When to restart a task, by the leader's clock; usually at once if it has to move. */
   private Instant restartTime(Slot slot, TaskRecord task) {
-    if (!mayStay(task) && !awaitsNextRun(task)) {
+    if ((!mayStay(task) && !awaitsNextRun(task)) || skipsDelay(task)) {
       return plan.now();
     }
     // The delay grows with the slot's failures, but they say nothing about an untried node.

@@ -169,6 +169,11 @@ final class SlotPlacement {
     return !tried.containsAll(suitable) && homes.of(slot).mayLeave();
   }
 
+  /** See {@link RecentFailures#isFirst}. */
+  boolean isFirstFailure(TaskRecord task, NodeRecord node) {
+    return picker.isFirstFailure(task, node);
+  }
+
   private Set<String> rejectedBy(Slot slot) {
     TaskRecord last = slot.lastPlaced();
     return last != null && last.status().state() == TaskState.REJECTED && service.isUpToDate(last)

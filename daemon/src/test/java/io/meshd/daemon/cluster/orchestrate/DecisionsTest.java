@@ -455,9 +455,11 @@ class DecisionsTest {
   void restartsAfterDelayAndBacksOffInCrashLoop() {
     cluster.done(createService("s", spec("web", 1)));
     sim.settle();
-    cluster.report(sim.at(), TaskState.FAILED, sim.running().getFirst().id());
-    sim.settle();
-    assertEquals(0, sim.running().size());
+    for (int runningAfterFailure : List.of(1, 0)) {
+      cluster.report(sim.at(), TaskState.FAILED, sim.running().getFirst().id());
+      sim.settle();
+      assertEquals(runningAfterFailure, sim.running().size());
+    }
     sim.run(Duration.ofMillis(4_900));
     assertEquals(0, sim.running().size());
     sim.run(Duration.ofMillis(200));

@@ -5,6 +5,7 @@ import static io.meshd.daemon.state.TestCluster.createService;
 import static io.meshd.daemon.state.TestCluster.spec;
 import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
@@ -21,6 +22,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restarts of tasks that ended or lost their node, by the service's policy, in virtual time. */
 class RestartPolicyTest {
@@ -108,6 +111,46 @@ class RestartPolicyTest {
     assertEquals(10, cluster.state().tasks().size());
   }
 
+  private boolean failsAndRestartsImmediately() {
+    end(TaskState.FAILED);
+    sim.settle();
+    return sim.running().size() == 1;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void onlyTheFirstFailureInARowHasNoDelay(int historyLimit) {
+    long version = Objects.requireNonNull(cluster.state().cluster()).version();
+    cluster.done(new Command.UpdateCluster(AT, version, historyLimit, null, null));
+    create(null);
+
+    assertTrue(failsAndRestartsImmediately());
+    assertFalse(failsAndRestartsImmediately());
+    sim.run(Duration.ofMinutes(3));
+    assertTrue(failsAndRestartsImmediately());
+  }
+
+  @Test
+  void firstFailureWaitsIfThePolicyLimitsTheAttempts() {
+    create(new Services.RestartPolicy("any", null, 3L, null));
+    assertFalse(failsAndRestartsImmediately());
+  }
+
+  @Test
+  void failuresByRebootsHaveNoDelay() {
+    create(null);
+    for (int reboot = 1; reboot <= 3; reboot++) {
+      int node = Integer.parseInt(sim.running().getFirst().nodeId().substring(1));
+      cluster.status(node, NodeRecord.NodeState.UNKNOWN);
+      cluster.status(node, NodeRecord.NodeState.READY);
+      assertTrue(failsAndRestartsImmediately(), "reboot " + reboot);
+    }
+    for (int reboot = 1; reboot <= 3; reboot++) {
+      sim.newLeader();
+      assertTrue(failsAndRestartsImmediately(), "reboot " + reboot + " of the leader");
+    }
+  }
+
   @Test
   void successfulTasksDoNotBackOff() {
     create(null);
@@ -122,9 +165,8 @@ class RestartPolicyTest {
   @Test
   void clockThatIsSetBackDoesNotProlongDelay() {
     create(null);
-    end(TaskState.FAILED);
-    sim.settle();
-    assertEquals(0, sim.running().size());
+    assertTrue(failsAndRestartsImmediately());
+    assertFalse(failsAndRestartsImmediately());
     sim.now = sim.now.minus(Duration.ofHours(1));
     sim.run(Duration.ofSeconds(10));
     assertEquals(1, sim.running().size());

@@ -222,11 +222,11 @@ class ServiceConditionTest {
     sim.crashing = task -> true;
     create(onSecondNode(global ? in("{'Global': {}}", published(1)) : published(1)));
     assertEquals("0/1 down loop", after(11));
-    assertEquals("0/1 down loop", after(110)); // restarts after 5, 10, 20, 40, 80 and 120 s
+    assertEquals("0/1 down loop", after(110)); // restarts after 0, 5, 15, 35, 75 and 115 s
     assertEquals(5, sim.cluster.state().tasks().size());
 
     sim.crashing = task -> false;
-    assertEquals("0/1 down loop", after(38));
+    assertEquals("0/1 down loop", after(33));
     assertEquals("1/1 loop", after(2));
     assertEquals("1/1", after(60));
     assertEquals(Math.max(limit, 1), sim.cluster.state().tasks().size());
