@@ -169,7 +169,7 @@ class PackageArrowsTest {
       rest.request:       cluster.command cluster.control http state state.format
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           cluster.orchestrate rest.request state state.format state.machine state.template
-                          state.volume
+                          state.view state.volume
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
                           state.format
       rest.system:        cluster.command cluster.control http rest.container rest.network
