@@ -81,6 +81,19 @@ class IncidentsTest {
   }
 
   @Test
+  void slowRestartIsAnIncidentOnlyIfTheNodeGoesDown() {
+    Command restart =
+        new Command.SetNodeStatus(at(0), "n2", NodeRecord.NodeState.DISCONNECTED, null);
+    apply(restart);
+    outage(0, NodeCondition.SILENT);
+    assertEquals(List.of(), found(1));
+
+    apply(restart);
+    outage(2, NodeCondition.SILENT, NodeCondition.FAILED);
+    assertEquals(List.of("note node host2 dropped out at 2026-01-03 03:02:00 UTC"), found(3));
+  }
+
+  @Test
   void memoryIsBoundedAndGoesWithTheNode() {
     for (int i = 0; i < 150; i++) {
       outage(0, NodeCondition.SILENT);
