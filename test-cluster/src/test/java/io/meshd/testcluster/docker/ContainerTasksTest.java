@@ -312,11 +312,11 @@ class ContainerTasksTest {
   @Order(3)
   void publishedPortPreservesClientAddress() {
     awaitClientAddress();
-    // A task's egress address exists on every node, so it gets the node's overlay address.
+    // A task's egress address exists on every node, so it gets the node's ingress address.
     for (Task task : services.awaitRunning("web", 2)) {
       String seen =
           sh(task, "wget -q -O - http://" + Cluster.address(task.node()) + ":8081/cgi-bin/who");
-      assertTrue(seen.contains("10.0.1."), seen);
+      assertTrue(seen.contains("10.77.0."), seen);
     }
   }
 
