@@ -20,10 +20,8 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,9 +57,6 @@ public final class Incidents implements StateListener {
   /** In the order of their last incidents. */
   private final LinkedHashMap<Key, Series> recent = new LinkedHashMap<>();
 
-  /** The IDs of the nodes that have been silent since they announced a restart. */
-  private final Set<String> restarting = new HashSet<>();
-
   private @Nullable ClusterState last;
 
   @Override
@@ -70,7 +65,6 @@ public final class Incidents implements StateListener {
     last = state;
     if (before == null || !before.sameCluster(state)) {
       recent.clear();
-      restarting.clear();
       return;
     }
     RecordMap.changes(before.nodes(), state.nodes(), this::onNode);
@@ -79,20 +73,16 @@ public final class Incidents implements StateListener {
         before.services(), state.services(), (id, old, now) -> onService(id, old, now, state));
   }
 
-  /** A node that was stopped or has left did not drop out, nor did one that is slow to restart. */
+  /** A node that has announced its stop or has left did not drop out. */
   private void onNode(String id, @Nullable NodeRecord old, @Nullable NodeRecord node) {
-    boolean wasRestarting = restarting.remove(id);
     if (node == null) {
       recent.remove(new Key(Kind.DROPPED_OUT, id));
     } else if (old != null
-        && (wasRestarting || !ServiceCondition.isAvoided(old))
+        && !ServiceCondition.isAvoided(old)
+        && old.status() != NodeRecord.NodeState.DISCONNECTED
         && node.lost()
         && !node.is(NodeCondition.LEFT)) {
-      if (node.silent() && (wasRestarting || old.status() == NodeRecord.NodeState.DISCONNECTED)) {
-        restarting.add(id);
-      } else {
-        add(Kind.DROPPED_OUT, id, node.updatedAt(), "");
-      }
+      add(Kind.DROPPED_OUT, id, node.updatedAt(), "");
     }
   }
 
