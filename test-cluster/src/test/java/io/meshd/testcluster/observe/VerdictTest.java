@@ -42,7 +42,7 @@ class VerdictTest {
         "dnsrr",
         "--replicas",
         "0");
-    services.startPageServer("typo", "--network", "inner", "--allow-from", "ap");
+    services.startPageServer("typo", "--network", "inner", "--label", "io.meshd.allow-from=ap");
     services.startPageServer("partly", "--network", "inner", "--allow-from", "app:80");
     services.start(
         "app",

@@ -6,17 +6,22 @@ import static java.util.stream.Collectors.toMap;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Overviews.Attempts;
 import io.meshd.api.Overviews.Attempts.Outcome;
+import io.meshd.api.settings.LabelKeys;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.Times;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -60,11 +65,26 @@ final class ClientFindings {
             .warning(
                 FindingCode.CLIENT_DENIED,
                 text + "a policy denies them",
-                ("if they are wanted, run `meshctl service update --allow-from-add %s:%s %s`, and"
-                        + " correct its stack file; otherwise stop the client from connecting")
-                    .formatted(client.name(), latest.port(), server.name()));
+                "if they are wanted, run %s, and correct its stack file; otherwise stop the client from connecting"
+                    .formatted(commandThatAllows(client.name() + ":" + latest.port(), server)));
       }
     }
+  }
+
+  /** The flag is refused for a service whose policy is a label. */
+  private static String commandThatAllows(String item, ServiceRecord server) {
+    Map<String, String> labels = Objects.requireNonNullElse(server.spec().labels(), Map.of());
+    ServiceAccess access = ServiceAccess.of(server.spec());
+    for (String key : labels.keySet()) {
+      if (access != null
+          && LabelKeys.is(key, LabelKeys.PREFIX + ServiceSetting.ALLOW_FROM.word())) {
+        List<String> items = new ArrayList<>(access.rules());
+        items.add("service/" + item);
+        return "`meshctl service update --label-add '%s=%s' %s`"
+            .formatted(key, String.join(",", items), server.name());
+      }
+    }
+    return "`meshctl service update --allow-from-add %s %s`".formatted(item, server.name());
   }
 
   /** Null unless the failures span a minute, and no connection has succeeded in the last. */

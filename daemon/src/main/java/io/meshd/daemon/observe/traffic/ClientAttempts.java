@@ -50,6 +50,7 @@ public final class ClientAttempts {
       Dataplane dataplane, List<EmptyLookup> lookups, ClusterState state, boolean asked) {
     long now = millis(System.nanoTime());
     series.values().removeIf(one -> now - one.last() >= Attempts.GAP_MILLIS);
+    forgetServedAgain(state);
     addLookups(
         lookups.stream().filter(one -> now - millis(one.nanos()) < NEW_MILLIS).toList(), state);
     List<SeenFrame> denials =
@@ -90,6 +91,16 @@ public final class ClientAttempts {
     }
     unanswered = false;
     dataplane.flows(flow -> addFlow(flow, names, now));
+  }
+
+  /** A later lack of tasks starts a new series: without a virtual IP no success is ever seen. */
+  private void forgetServedAgain(ClusterState state) {
+    if (series.keySet().stream().anyMatch(key -> key.outcome() == Outcome.NO_TASK)) {
+      Set<String> withTasks = ServiceCondition.withTasks(state);
+      series
+          .keySet()
+          .removeIf(key -> key.outcome() == Outcome.NO_TASK && withTasks.contains(key.to()));
+    }
   }
 
   /** A service without a virtual IP fails its clients in DNS already. */

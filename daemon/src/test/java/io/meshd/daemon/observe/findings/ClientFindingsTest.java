@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.findings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Overviews.Attempts;
 import io.meshd.api.TaskState;
@@ -48,6 +49,14 @@ class ClientFindingsTest {
     now = Instant.parse(TestCluster.AT).plusSeconds(5);
     assertEquals(List.of(), found(attempts("denied", 300, 10)));
     assertEquals(List.of("client_denied service/db"), found(attempts("denied", 300, 1)));
+  }
+
+  @Test
+  void fixForAServiceWithoutTheLabelUsesTheFlag() {
+    Notes notes = new Notes("host1", "clients");
+    ClientFindings.report(List.of(attempts("denied", 300, 1)), cluster.state(), now, notes);
+    String fix = String.valueOf(notes.findings().getFirst().fix());
+    assertTrue(fix.contains("`meshctl service update --allow-from-add app:5432/tcp db`"), fix);
   }
 
   @Test

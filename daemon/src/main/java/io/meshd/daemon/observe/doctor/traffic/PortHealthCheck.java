@@ -94,7 +94,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
               + service
               + "`; the server must listen on 0.0.0.0 at the target port. If it"
               + " listens only now and then, add the label io.meshd.endpoint-eject=false, which"
-              + " keeps the port open";
+              + " keeps the port open and ends this check";
       case EXHAUSTED ->
           "list the clients with `meshctl flows`, and spread them over more nodes; more replicas"
               + " give more source ports, and LimitNOFILE= in meshd.service more descriptors";
