@@ -66,7 +66,9 @@ final class ClientFindings {
                 FindingCode.CLIENT_DENIED,
                 text + "a policy denies them",
                 "if they are wanted, run %s, and correct its stack file; otherwise stop the client from connecting"
-                    .formatted(commandThatAllows(client.name() + ":" + latest.port(), server)));
+                    .formatted(
+                        commandThatAllows(
+                            "service/" + client.name() + ":" + latest.port(), server)));
       }
     }
   }
@@ -79,7 +81,7 @@ final class ClientFindings {
       if (access != null
           && LabelKeys.is(key, LabelKeys.PREFIX + ServiceSetting.ALLOW_FROM.word())) {
         List<String> items = new ArrayList<>(access.rules());
-        items.add("service/" + item);
+        items.add(item);
         return "`meshctl service update --label-add '%s=%s' %s`"
             .formatted(key, String.join(",", items), server.name());
       }
@@ -113,7 +115,7 @@ final class ClientFindings {
             && ServiceSpecs.replicas(server.spec()) == 0;
     notes.warning(
         FindingCode.CLIENT_FINDS_NO_TASK,
-        text + (scaledDown ? "it is scaled to 0" : "it has no ready task"),
+        text + server.name() + (scaledDown ? " is scaled to 0" : " has no ready task"),
         (scaledDown
                 ? "run `meshctl service scale %s=1`".formatted(server.name())
                 : "see `meshctl service ps --no-trunc %s`".formatted(server.name()))

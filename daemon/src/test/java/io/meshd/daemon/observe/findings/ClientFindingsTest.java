@@ -56,7 +56,8 @@ class ClientFindingsTest {
     Notes notes = new Notes("host1", "clients");
     ClientFindings.report(List.of(attempts("denied", 300, 1)), cluster.state(), now, notes);
     String fix = String.valueOf(notes.findings().getFirst().fix());
-    assertTrue(fix.contains("`meshctl service update --allow-from-add app:5432/tcp db`"), fix);
+    assertTrue(
+        fix.contains("`meshctl service update --allow-from-add service/app:5432/tcp db`"), fix);
   }
 
   @Test
