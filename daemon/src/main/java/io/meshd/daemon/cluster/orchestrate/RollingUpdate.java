@@ -175,15 +175,22 @@ final class RollingUpdate {
   }
 
   /**
-   * Whether the last update has changed the template of a service that has had no task yet. In
-   * Swarm it would have had some, so clients wait for the status of an update here too.
+   * Whether the last update has changed the template of a service that had no task yet. In Swarm it
+   * would have had some, so clients wait for the status of an update here too. Tasks that the
+   * leader was proposing at that moment exist by now, and have got the new template.
    */
   private boolean precedesFirstTasks(Collection<Slot> slots) {
+    Instant proposed = plan.time(service.updatedAt()).minus(DEFAULT_MONITOR);
     return service.previousSpec() != null
         && service.jobStatus() == null
         && service.specVersion() != service.previousSpecVersion()
         && !slots.isEmpty()
-        && slots.stream().allMatch(slot -> slot.newest() == null);
+        && slots.stream()
+            .flatMap(slot -> slot.tasks.stream())
+            .allMatch(
+                task ->
+                    task.specVersion() == service.specVersion()
+                        && plan.time(task.createdAt()).isAfter(proposed));
   }
 
   /** The ports without the settings that are only labels to Docker's clients. */

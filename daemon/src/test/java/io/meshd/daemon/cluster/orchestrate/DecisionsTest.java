@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DecisionsTest {
   private final Simulation sim = new Simulation(3);
@@ -473,6 +475,22 @@ class DecisionsTest {
     sim.crashing = task -> false;
     sim.run(Duration.ofMinutes(2));
     assertEquals(1, sim.running().size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void updateBeforeTheFirstTaskCompletes(boolean taskWasProposed) {
+    cluster.done(createService("s", spec("web", 1)));
+    cluster.done(
+        cluster.update(
+            "web", with(spec("web", 1), TestCluster.task(List.of("new"), null, null, null))));
+    if (taskWasProposed) {
+      cluster.tasks("s", "n1", "first");
+    }
+    sim.run(Duration.ofSeconds(10));
+
+    assertTrue(cluster.service("web").updateIs(UpdateState.COMPLETED));
+    assertEquals(1, cluster.state().tasks().size());
   }
 
   private static Services.ServiceSpec restarting(
