@@ -50,6 +50,11 @@ public final class Tasks {
       return is(TaskState.RUNNING) && health.matches(status.health);
     }
 
+    /** The task's ID, which also changes with each of its {@link TaskExits}. */
+    public String runId() {
+      return TaskExits.runId(id, status.exits);
+    }
+
     /** Whether the task runs, and its health is good. */
     public boolean runsWell() {
       return is(TaskState.RUNNING) && TaskHealth.isGood(status.health);
@@ -58,6 +63,7 @@ public final class Tasks {
 
   /**
    * {@code state}: a {@link TaskState}. {@code health}: meshd's own field, a {@link TaskHealth}.
+   * {@code exits}: meshd's own field, for a task whose container has stopped and can run again.
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record TaskStatus(
@@ -67,8 +73,21 @@ public final class Tasks {
       @JsonProperty("Err") @Nullable String err,
       @JsonProperty("ContainerStatus") @Nullable ContainerStatus containerStatus,
       @JsonProperty("PortStatus") @Nullable PortStatus portStatus,
-      @Extension @JsonProperty("Health") @Nullable String health) {
-    /** Whether the task has ended for good. */
+      @Extension @JsonProperty("Health") @Nullable String health,
+      @Extension @JsonProperty("Exits") @Nullable TaskExits exits) {
+    /** The status of a task whose process has not exited before. */
+    public TaskStatus(
+        String timestamp,
+        String state,
+        @Nullable String message,
+        @Nullable String err,
+        @Nullable ContainerStatus containerStatus,
+        @Nullable PortStatus portStatus,
+        @Nullable String health) {
+      this(timestamp, state, message, err, containerStatus, portStatus, health, null);
+    }
+
+    /** Whether the task has ended: for good, unless it has {@link #exits}. */
     public boolean hasEnded() {
       TaskState known = ApiEnum.find(TaskState.values(), state);
       return known != null && known.terminal();

@@ -176,6 +176,9 @@ public final class CommandFormat {
   /** Services that know the deploy which last changed them. */
   public static final int DEPLOY_IDS = 17;
 
+  /** Tasks that outlive their process, and report its exits. */
+  public static final int KEPT_CONTAINERS = 17;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = HELD_SLOTS;
 

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -65,6 +67,9 @@ public record TaskRecord(
    * @param health a {@link TaskHealth}; null for a task that runs only while it is healthy
    * @param mountData a {@link SourceKind} for each mount of the spec, as the node has found it.
    *     Before log format 17 it is a {@link MountData} each, or null if the spec is right
+   * @param exits of a task that {@linkplain TaskRecord#keepsContainer keeps its container}; null
+   *     before the first. Between two runs such a task is {@link TaskState#STARTING}, so that it
+   *     keeps its addresses and gets no traffic, also from older nodes
    */
   public record Status(
       TaskState state,
@@ -79,7 +84,8 @@ public record TaskRecord(
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer listeners,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable TaskExits exits) {
     /** A health check says that the task is ready, or its ports cannot be told from its node's. */
     public static final int UNCOUNTED = -1;
 
@@ -113,6 +119,7 @@ public record TaskRecord(
           openPorts,
           null,
           null,
+          null,
           null);
     }
 
@@ -142,8 +149,26 @@ public record TaskRecord(
       return state == TaskState.RUNNING && value.matches(health);
     }
 
+    /** Whether the task's process has exited, and its container can start again. */
+    public boolean betweenRuns() {
+      return state == TaskState.STARTING && exits != null;
+    }
+
+    /** Whether the container has stopped, and only a user may start it or replace its task. */
+    public boolean staysStopped() {
+      return exits != null && exits.staysStopped();
+    }
+
+    /** Whether the process has ever exited by itself, without the end of the task. */
+    public boolean hasExitedByItself() {
+      return exits != null && exits.latest().stream().anyMatch(run -> run.end().endedByItself());
+    }
+
     /** The state that users see. */
     public TaskState shown() {
+      if (exits != null && betweenRuns()) {
+        return exits.last().end();
+      }
       return started() ? TaskState.RUNNING : state;
     }
 
@@ -189,7 +214,8 @@ public record TaskRecord(
           openPorts,
           listeners,
           health,
-          mountData);
+          mountData,
+          exits);
     }
 
     public Status withListeners(@Nullable Integer count) {
@@ -210,7 +236,8 @@ public record TaskRecord(
           openPorts,
           listeners,
           other,
-          mountData);
+          mountData,
+          exits);
     }
 
     public Status withMountData(@Nullable List<String> found) {
@@ -227,7 +254,26 @@ public record TaskRecord(
           openPorts,
           listeners,
           health,
-          found);
+          found,
+          exits);
+    }
+
+    public Status withExits(@Nullable TaskExits others) {
+      return new Status(
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts,
+          listeners,
+          health,
+          mountData,
+          others);
     }
 
     /** Whether {@link #mountData} is in the words of {@link SourceKind}. */
@@ -276,7 +322,8 @@ public record TaskRecord(
           open,
           count,
           health,
-          mountData);
+          mountData,
+          exits);
     }
 
     public Status in(TaskState other, String since) {
@@ -293,7 +340,8 @@ public record TaskRecord(
           null,
           null,
           health,
-          mountData);
+          mountData,
+          exits);
     }
   }
 
@@ -326,6 +374,11 @@ public record TaskRecord(
   /** Whether the task is to run, now or after a restart delay. */
   public boolean wanted() {
     return !desiredState.terminal();
+  }
+
+  /** Whether the task outlives its process, as far as its node and the managers are new enough. */
+  public boolean keepsContainer() {
+    return jobIteration == null && ComposeLabels.isPlain(spec);
   }
 
   public boolean isOnLostNode(Map<String, NodeRecord> nodes) {
@@ -405,7 +458,8 @@ public record TaskRecord(
   /** The fields of the next record that may change, by name. */
   public final class Edit {
     private long version = TaskRecord.this.version;
-    private String updatedAt = TaskRecord.this.updatedAt;
+    String createdAt = TaskRecord.this.createdAt;
+    String updatedAt = TaskRecord.this.updatedAt;
     public String nodeId = TaskRecord.this.nodeId;
     public Services.TaskSpec spec = TaskRecord.this.spec;
     public long specVersion = TaskRecord.this.specVersion;

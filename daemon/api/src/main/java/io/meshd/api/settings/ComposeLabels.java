@@ -34,7 +34,16 @@ public final class ComposeLabels {
    */
   public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
-  /** On the containers of a plain service: their health check only reports. */
+  /**
+   * On a service: the node starts the stopped container of one task again. The value is that task's
+   * {@link io.meshd.api.Tasks.Task#runId}, so it acts once.
+   */
+  public static final String START = "meshd.compose.start";
+
+  /**
+   * On the containers of a plain service: their health check only reports, and unless they are a
+   * job's, their task outlives its process.
+   */
   public static final String PLAIN = "meshd.compose.plain";
 
   /** On containers: their name at the Engine while they run. */

@@ -9,6 +9,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.SourceKind;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.TaskRecord;
@@ -20,7 +21,9 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +119,29 @@ public final class NodeInput {
                 || data.size() > TaskRecord.Status.MAX_MOUNTS
                 || !data.stream().allMatch(NodeInput::isKindOfMount)
             ? null
-            : data);
+            : data,
+        exits(sent.exits(), now));
+  }
+
+  private static @Nullable TaskExits exits(@Nullable TaskExits sent, Instant now) {
+    if (sent == null || sent.latest() == null) {
+      return null;
+    }
+    UnaryOperator<String> time = text -> text != null && isTime(text) ? text : Times.format(now);
+    List<TaskExits.Run> runs =
+        sent.latest().stream()
+            .filter(Objects::nonNull)
+            .limit(TaskExits.KEPT_RUNS)
+            .map(
+                run ->
+                    new TaskExits.Run(
+                        time.apply(run.startedAt()),
+                        time.apply(run.finishedAt()),
+                        run.end().word(),
+                        run.exitCode(),
+                        run.oomKilled()))
+            .toList();
+    return runs.isEmpty() ? null : new TaskExits(sent.count(), runs, sent.staysStopped());
   }
 
   private static boolean isKindOfMount(String word) {

@@ -534,6 +534,9 @@ public sealed interface Command {
   record ReportTasks(String at, List<Report> reports) implements Command {
     @Override
     public int format() {
+      if (reports.stream().anyMatch(report -> report.status().exits() != null)) {
+        return CommandFormat.KEPT_CONTAINERS;
+      }
       if (reports.stream()
           .anyMatch(report -> report.status().hasSourceKinds() || report.repliesRouted() != null)) {
         return CommandFormat.HELD_SLOTS;
@@ -568,6 +571,9 @@ public sealed interface Command {
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (status.exits() != null && CommandFormat.agreed(state) < CommandFormat.KEPT_CONTAINERS) {
+        return with(status.withExits(null)).knownTo(state);
+      }
       if (repliesRouted != null && CommandFormat.agreed(state) < CommandFormat.INGRESS_SOURCE) {
         return new Report(taskId, status).knownTo(state);
       }

@@ -263,7 +263,8 @@ final class TaskTransitions {
 
   private static boolean isNews(TaskRecord task, TaskRecord.Status status) {
     TaskRecord.Status old = task.status();
-    if (old.state().terminal() || status.state().compareTo(old.state()) < 0) {
+    if (old.state().terminal()
+        || (status.state().compareTo(old.state()) < 0 && !status.betweenRuns())) {
       return false;
     }
     // Only the scheduler reports on a task without a node: why it is pending.
@@ -281,6 +282,7 @@ final class TaskTransitions {
         || !Objects.equals(status.openPorts(), old.openPorts())
         || !Objects.equals(status.listeners(), old.listeners())
         || !Objects.equals(status.health(), old.health())
+        || !Objects.equals(status.exits(), old.exits())
         || !Objects.equals(status.mountData(), old.mountData());
   }
 

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.HostileText;
@@ -126,16 +127,19 @@ final class NodeTextTest extends ManagerAndNodes {
         pid++;
         TaskRecord.Status valid =
             new TaskRecord.Status(
-                TaskState.STARTING,
-                AT,
-                "starting",
-                "error",
-                pid,
-                null,
-                List.of(port),
-                "c".repeat(64),
-                "sha256:" + pid,
-                List.of("80/tcp"));
+                    TaskState.STARTING,
+                    AT,
+                    "starting",
+                    "error",
+                    pid,
+                    null,
+                    List.of(port),
+                    "c".repeat(64),
+                    "sha256:" + pid,
+                    List.of("80/tcp"))
+                .withExits(
+                    new TaskExits(
+                        1, List.of(new TaskExits.Run(AT, AT, "failed", 1, false)), false));
         ObjectNode call = Json.MAPPER.createObjectNode();
         call.putArray("reports")
             .addObject()

@@ -153,6 +153,7 @@ final class ScriptedNodes {
               null,
               0,
               next.health() == null ? null : next.health().word(),
+              null,
               null);
       case FAILED ->
           new TaskRecord.Status(

@@ -1,0 +1,83 @@
+package io.meshd.daemon.state;
+
+import io.meshd.api.TaskExits;
+import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows a task that {@linkplain TaskRecord#keepsContainer keeps its container} in the terms of
+ * Swarm, where each run is a task. The API and the findings use these records; none is stored.
+ */
+public final class TaskRuns {
+  private TaskRuns() {}
+
+  /** Whether a deploy has asked the node to start the task's stopped container. */
+  public static boolean isAskedToStart(TaskRecord task, ClusterState state) {
+    ServiceRecord service = state.services().get(task.serviceId());
+    Map<String, String> labels = service == null ? null : service.spec().labels();
+    return service != null
+        && labels != null
+        && task.status().betweenRuns()
+        && service.isUpToDate(task)
+        && TaskExits.runId(task.id(), task.status().exits())
+            .equals(labels.get(ComposeLabels.START));
+  }
+
+  /**
+   * The task as its present run. Between two runs it has ended like the last one, unless it is
+   * about to start again after no fault of its own. Only a task that can run again has exits.
+   */
+  public static TaskRecord present(TaskRecord task, ClusterState state) {
+    TaskRecord.Status status = task.status();
+    TaskExits exits = status.exits();
+    if (exits == null) {
+      return task;
+    }
+    if (!task.reachable()) {
+      return task.with(task.desiredState(), status.withExits(null));
+    }
+    if (!status.betweenRuns()) {
+      return task;
+    }
+    if (isAskedToStart(task, state)) {
+      return task.with(task.desiredState(), status.withExits(null).withError(null));
+    }
+    if (exits.last().is(TaskState.SHUTDOWN) && !exits.staysStopped()) {
+      return task.with(task.desiredState(), status.withExits(null));
+    }
+    return task.with(
+        exits.staysStopped() ? TaskState.COMPLETE : task.desiredState(),
+        status.in(exits.last().end(), status.timestamp()));
+  }
+
+  /** The {@link #present} run and those before it that are known, the newest first. */
+  public static List<TaskRecord> all(TaskRecord task, ClusterState state) {
+    TaskRecord present = present(task, state);
+    TaskExits exits = task.status().exits();
+    if (exits == null || !task.reachable()) {
+      return List.of(present);
+    }
+    boolean ended = present.status().state().terminal();
+    TaskRecord.Edit first = present.new Edit();
+    first.createdAt = ended ? exits.last().startedAt() : task.updatedAt();
+    List<TaskRecord> runs = new ArrayList<>(List.of(first.build()));
+    exits.latest().stream()
+        .skip(ended ? 1 : 0)
+        .forEach(run -> runs.add(past(task, run, task.status().err())));
+    return runs;
+  }
+
+  private static TaskRecord past(TaskRecord task, TaskExits.Run run, @Nullable String error) {
+    TaskRecord.Edit edit = task.new Edit();
+    edit.createdAt = run.startedAt();
+    edit.updatedAt = run.finishedAt();
+    edit.desiredState = TaskState.SHUTDOWN;
+    edit.status =
+        new TaskRecord.Status(run.end(), run.finishedAt(), null, error, null, run.exitCode());
+    return edit.build();
+  }
+}
