@@ -59,7 +59,7 @@ public final class Lookup {
             ? "a task is SERVICE.SLOT, or SERVICE.NODE in a global service"
             : "`meshctl service ps %s` says why".formatted(named.getFirst().serviceName());
     return named.stream()
-        .filter(task -> task.status().started() || task.status().state() == TaskState.STARTING)
+        .filter(task -> task.status().started() || task.status().shown() == TaskState.STARTING)
         .min(
             Comparator.comparing((TaskRecord task) -> !isUp(state.nodes().get(task.nodeId())))
                 .thenComparing(task -> !task.running())

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,8 @@ final class TaskRoutes {
             .filter(
                 task ->
                     desired.isEmpty()
-                        || desired.contains(TaskView.desiredState(task, meshctl).word()))
+                        || desired.contains(
+                            TaskView.desiredState(TaskRuns.present(task, state), meshctl).word()))
             .filter(task -> upToDate == null || upToDate == upToDate(task, state))
             .filter(task -> matches(task, filters, state.services().get(task.serviceId())))
             .sorted(Comparator.comparing(TaskRecord::createdAt).thenComparing(TaskRecord::id))

@@ -7,6 +7,7 @@ import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -21,7 +22,8 @@ public final class TaskView {
   }
 
   /** {@code forMeshctl}: see {@link Tasks#keepsDesiredState}. */
-  static Tasks.Task of(TaskRecord task, ClusterState state, boolean forMeshctl) {
+  static Tasks.Task of(TaskRecord stored, ClusterState state, boolean forMeshctl) {
+    TaskRecord task = TaskRuns.present(stored, state);
     String nodeId = AwaitedNode.shownNodeId(task);
     return new Tasks.Task(
         task.id(),
@@ -66,7 +68,8 @@ public final class TaskView {
         status.err(),
         container(task),
         new Tasks.PortStatus(task.running() ? status.hostPorts() : null),
-        status.state() == TaskState.RUNNING ? status.health() : null);
+        status.state() == TaskState.RUNNING ? status.health() : null,
+        status.exits());
   }
 
   /**
