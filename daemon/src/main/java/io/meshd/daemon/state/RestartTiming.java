@@ -89,11 +89,15 @@ public final class RestartTiming {
   public static boolean allowed(List<TaskRecord> newestFirst, Instant now) {
     TaskRecord ended = newestFirst.getFirst();
     Services.RestartPolicy policy = ended.spec().restartPolicy();
+    if (ended.status().staysStopped()) {
+      return false; // somebody has removed its stopped container
+    }
     if (policy == null) {
       return true;
     }
     if (neverRestarts(ended.spec())) {
-      return false;
+      // Compose's policies concern the exits of a process, and a rejected task has had none.
+      return ended.keepsContainer() && ended.status().state() == TaskState.REJECTED;
     }
     if (policy.is(RestartCondition.ON_FAILURE) && ended.status().state() == TaskState.COMPLETE) {
       return false;
