@@ -11,6 +11,7 @@ import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class Convergence {
   private final Stopwatches watches;
   private boolean converged;
   private long convergedAt;
+  private List<String> runIds = List.of();
   private boolean rollback;
   private @Nullable String rolledBack;
   private @Nullable String schedulingError;
@@ -136,7 +138,8 @@ final class Convergence {
       return false;
     }
     long now = clock.nanoTime();
-    convergedAt = before ? convergedAt : now;
+    convergedAt = before && runIds.equals(rollout.runIds()) ? convergedAt : now;
+    runIds = rollout.runIds();
     long left =
         monitor(rollout.service()).toNanos()
             - Math.max(now - convergedAt, rollout.settledFor().toNanos());

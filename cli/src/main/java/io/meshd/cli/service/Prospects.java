@@ -8,7 +8,6 @@ import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.Stopwatches;
 import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.command.WaitClock;
-import io.meshd.cli.format.HumanText;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -60,7 +59,7 @@ public final class Prospects {
   /** Takes each reading. Returns whether the service does something that may help any service. */
   public boolean follow(Rollout rollout) {
     for (Tasks.Task task : rollout.current()) {
-      if ((rollout.hasFailed(task) || task.is(TaskState.COMPLETE)) && counted.add(task.id())) {
+      if ((rollout.hasFailed(task) || task.is(TaskState.COMPLETE)) && counted.add(task.runId())) {
         count(rollout, task);
       }
     }
@@ -85,9 +84,7 @@ public final class Prospects {
 
   private void count(Rollout rollout, Tasks.Task task) {
     SlotHistory slot = slots.computeIfAbsent(rollout.slot(task), _ -> new SlotHistory());
-    Duration lifetime =
-        Duration.between(
-            HumanText.instant(task.createdAt()), HumanText.instant(task.status().timestamp()));
+    Duration lifetime = Rollout.lifetime(task, task.status().timestamp());
     slot.lifetime = Collections.max(List.of(slot.lifetime, lifetime));
     if (!rollout.hasFailed(task)) {
       slot.failures = 0;
@@ -114,7 +111,7 @@ public final class Prospects {
     if (slot != null && slot.failures > 0) {
       restartIdleTime(); // the attempt may take long, and its result counts
     }
-    return slot == null || ages.hasHeld(task.id(), true, slot.lifetime.plus(SPREAD));
+    return slot == null || ages.hasHeld(task.runId(), true, slot.lifetime.plus(SPREAD));
   }
 
   public void restartIdleTime() {

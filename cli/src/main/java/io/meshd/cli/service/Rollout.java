@@ -5,6 +5,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
@@ -118,6 +119,9 @@ public record Rollout(
     if (lost.isEmpty() || isUpdating() || good() >= wanted()) {
       return Optional.empty();
     }
+    if (lost.stream().allMatch(task -> !hasFailed(task) && task.status().exits() != null)) {
+      return Optional.of("it stays stopped until `docker start` or a deploy" + lastError(lost));
+    }
     return Optional.of(
         lost.stream().anyMatch(this::hasFailed)
             ? "its restart policy allows no further attempt" + lastError(lost)
@@ -216,7 +220,7 @@ public record Rollout(
 
   private Verdict judge(Instant now, Services.@Nullable UpdateStatus status) {
     List<Tasks.Task> replicas = replicas();
-    List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
+    List<String> ids = runIds();
     long wanted = wanted(replicas);
     long complete = replicas.stream().filter(this::isComplete).count();
     long good = good();
@@ -286,6 +290,11 @@ public record Rollout(
     return isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count;
   }
 
+  /** Changes whenever a replica's process has exited, however briefly. */
+  List<String> runIds() {
+    return replicas().stream().map(Tasks.Task::runId).toList();
+  }
+
   /** The newest task of each slot or node, except stopped ones that the leader may replace. */
   private List<Tasks.Task> replicas() {
     Map<String, Tasks.Task> newest = new TreeMap<>();
@@ -320,12 +329,28 @@ public record Rollout(
         && Stream.of(TaskState.values()).filter(task::is).anyMatch(TaskState::endedByItself);
   }
 
+  private static Optional<TaskExits.Run> lastFailedRun(Tasks.Task task) {
+    return Optional.ofNullable(task.status().exits())
+        .map(TaskExits::last)
+        .filter(run -> run.is(TaskState.FAILED));
+  }
+
+  /** How long the task's last process has lived, or the task that has ended with it. */
+  static Duration lifetime(Tasks.Task task, String end) {
+    TaskExits exits = task.status().exits();
+    return exits == null
+        ? Duration.between(HumanText.instant(task.createdAt()), HumanText.instant(end))
+        : Duration.between(
+            HumanText.instant(exits.last().startedAt()),
+            HumanText.instant(exits.last().finishedAt()));
+  }
+
   /** The deploy's last failed task, unless it was rejected and so has no log. */
   public Optional<Tasks.Task> lastCrash() {
     boolean rollback = service.updateStatus() != null && service.updateStatus().rollback();
     return (rollback ? outdated : current)
         .reversed().stream()
-            .filter(this::hasFailed)
+            .filter(task -> hasFailed(task) || lastFailedRun(task).isPresent())
             .findFirst()
             .filter(task -> !task.is(TaskState.REJECTED));
   }
@@ -422,9 +447,14 @@ public record Rollout(
     if (isWanted(task) || isComplete(task)) {
       return false;
     }
+    if (task.status().exits() != null) {
+      return true; // its container stays stopped
+    }
     if (!hasFailed(task)) {
       // The leader has stopped it, as for a drain. A global service does without that node.
-      return has(RestartCondition.NONE) && !isGlobal();
+      return has(RestartCondition.NONE)
+          && !isGlobal()
+          && (isJob() || !ComposeLabels.isPlain(task.spec()));
     }
     return has(RestartCondition.NONE)
         || (has(RestartCondition.ON_FAILURE) && task.is(TaskState.COMPLETE))
@@ -434,15 +464,19 @@ public record Rollout(
   /** The lifetime of a task that has just failed, which its successor must exceed. */
   private Duration recentFailure(Instant now) {
     return current.stream()
-        .filter(task -> !isJob() && hasFailed(task) && !task.is(TaskState.REJECTED))
+        .filter(task -> !isJob() && !task.is(TaskState.REJECTED) && !isStartedByDeploy(task))
+        .filter(task -> hasFailed(task) || lastFailedRun(task).isPresent())
         .filter(task -> HumanText.instant(task.updatedAt()).isAfter(now.minus(RECENT)))
-        .map(
-            task ->
-                Duration.between(
-                    HumanText.instant(task.createdAt()), HumanText.instant(task.updatedAt())))
+        .map(task -> lifetime(task, task.updatedAt()))
         .filter(lifetime -> lifetime.compareTo(RECENT) < 0)
         .max(Duration::compareTo)
         .orElse(Duration.ZERO);
+  }
+
+  /** Such a run counts like a new task, whatever has ended the one before. */
+  private boolean isStartedByDeploy(Tasks.Task task) {
+    Map<String, String> labels = service.spec().labels();
+    return labels != null && task.runId().equals(labels.get(ComposeLabels.START));
   }
 
   /** The leader monitors an update itself, but not a new service. */

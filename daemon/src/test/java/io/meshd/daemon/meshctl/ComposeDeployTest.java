@@ -133,7 +133,9 @@ class ComposeDeployTest extends ComposeOnSimulation {
       delimiter = '|',
       textBlock =
           """
-      tty: true | on-failure | 0
+      tty: true | none | 0
+      scale: 2 | on-failure | 0
+      deploy: {update_config: {order: start-first}} | on-failure | 0
       restart: "no" | none | 0
       restart: always | any | 0
       restart: unless-stopped | any | 0

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -114,8 +115,9 @@ class ComposeOrderTest extends ComposeOnSimulation {
   @Test
   void serviceStartedWaitsOnlyForTheStart() {
     after(3, () -> assertRunning("app"));
-    after(4, () -> scriptNewTasks(""));
-    compose("{proxy: {command: [exit=1]}, app: {depends_on: {proxy: {}}}}").orFail();
+    after(4, () -> simulation.scripts = _ -> TaskScript.parse(""));
+    compose("{proxy: {command: [exit=1], restart: always}, app: {depends_on: {proxy: {}}}}")
+        .orFail();
     assertRunning("app proxy");
   }
 

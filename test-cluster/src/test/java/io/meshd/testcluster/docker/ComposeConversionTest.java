@@ -152,12 +152,38 @@ class ComposeConversionTest {
   @Order(5)
   void crashKeepsThem() {
     addRow("second");
+    String start = "docker inspect -f {{.State.StartedAt}} base";
+    String before = onWorker(start);
     var _ = cluster.engine("n2", "exec", "base", "sh", "-c", "kill -9 $(cat /pid)");
-    assertNewContainerSeesTheSame();
+    await()
+        .untilAsserted(
+            () -> {
+              assertNotEquals(before, onWorker(start));
+              assertEquals(container, runningContainer());
+              assertEquals(seen, see("base"));
+            });
   }
 
   @Test
   @Order(6)
+  void containerOutlastsALongOutageAndStartsOnlyWithAManager() {
+    cluster.cutPower("n2");
+    await().until(() -> project.sh("meshctl node inspect -f {{.Status.State}} n2"), "down"::equals);
+    cluster.stop("n1");
+    cluster.start("n2");
+    await()
+        .untilAsserted(
+            () ->
+                assertSays(
+                    project.run("n2", "meshctl doctor --local"), 1, "from a manager since boot"));
+    assertEquals("", cluster.engine("n2", "ps", "-q").orFail());
+    cluster.start("n1");
+    await().untilAsserted(() -> assertEquals(seen, see("base")));
+    assertEquals(container, runningContainer());
+  }
+
+  @Test
+  @Order(7)
   void removalAndNewDeployKeepThem() {
     addRow("third");
     project.sh("meshctl stack rm shop");

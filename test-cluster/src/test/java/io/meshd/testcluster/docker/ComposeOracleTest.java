@@ -27,11 +27,6 @@ import org.junit.jupiter.api.Test;
 @Scenario
 @Tag("newest-clients")
 class ComposeOracleTest {
-  /** A new task is a new container, where Compose starts the old one again. */
-  private static final Difference DB_LAYER = new Difference("db /layer", "kept", "lost");
-
-  private static final Difference APP_LAYER = new Difference("app /layer", "kept", "lost");
-
   /** meshd keeps more than Compose when it replaces a container. */
   private static final Difference DB_HOSTNAME = new Difference("db hostname", "new", "same");
 
@@ -185,7 +180,7 @@ class ComposeOracleTest {
   @Test
   @Order(6)
   void crash() {
-    compareAfter(() -> both.forEach(ObservedProject::crashDatabase), List.of("db"), DB_LAYER);
+    compareAfter(() -> both.forEach(ObservedProject::crashDatabase), List.of("db"));
   }
 
   @Test
@@ -197,9 +192,7 @@ class ComposeOracleTest {
           cluster.script("stop", "--docker", "n1").orFail();
           cluster.script("start", "--docker", "n1").orFail();
         },
-        ObservedProject.SERVICES,
-        DB_LAYER,
-        APP_LAYER);
+        ObservedProject.SERVICES);
   }
 
   @Test
@@ -211,8 +204,6 @@ class ComposeOracleTest {
           cluster.cutPower("n1");
           cluster.start("n1");
         },
-        ObservedProject.SERVICES,
-        DB_LAYER,
-        APP_LAYER);
+        ObservedProject.SERVICES);
   }
 }

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -268,13 +267,13 @@ class ComposeProjectsTest {
   void containerNamePassesFromTaskToTaskAndSparesOtherContainers() {
     project.write(
         "named.yaml",
-        "services: {db: {image: busybox, container_name: base, init: true, restart: always, command: sh -c 'echo run; exec sleep 100000', deploy: {restart_policy: {delay: 1s}}}}");
+        "services: {db: {image: busybox, container_name: base, init: true, restart: always, command: sh -c 'echo run; exec sleep 100000'}}");
     String deploy = "meshctl stack deploy --compose -d -c named.yaml named";
     project.sh("docker create --name base busybox");
     assertSays(project.run("n1", deploy), 1, "another container on n1 has the name base");
     project.sh("docker rm base; " + deploy);
     await().untilAsserted(() -> project.sh("docker exec base true"));
-    project.sh("docker commit base copy; docker kill base");
+    project.sh("docker commit base copy; meshctl service update -d --force named_db");
     await()
         .untilAsserted(
             () ->
@@ -306,43 +305,6 @@ class ComposeProjectsTest {
 
   @Test
   @Order(7)
-  void containerThatDockerRestartsStopsGracefullyBeforeItsSuccessorStarts() {
-    project.write(
-        "run.sh",
-        "trap 'sleep 3; echo stop >>/d/runs; exit' TERM; echo start >>/d/runs; sleep 100000 & wait");
-    project.write(
-        "slow.yaml",
-        "services: {db: {image: busybox, container_name: slow, init: true, command: sh /d/run.sh, stop_grace_period: 10s, volumes: ['.:/d'], deploy: {restart_policy: {delay: 2s}}}}");
-    project.sh("meshctl stack deploy --compose -c slow.yaml slow");
-    String first = project.sh("docker inspect -f {{.Id}} slow");
-    var _ = project.run("n1", "docker restart slow"); // fails if the task's network is gone by then
-    await()
-        .untilAsserted(
-            () ->
-                project.sh(
-                    "docker exec slow true; [ $(docker inspect -f {{.Id}} slow) != %s ]; tail -n1 runs | grep start"
-                        .formatted(first)));
-    String runs = project.sh("xargs <runs");
-    // A process that gets the signal in its first instant ignores it, and has the whole period.
-    List<Instant> times =
-        project
-            .sh(
-                "docker inspect -f '{{.State.StartedAt}} {{.State.FinishedAt}}' "
-                    + first
-                    + " slow | xargs -n1")
-            .lines()
-            .map(Instant::parse)
-            .toList();
-    assertTrue(
-        !runs.contains("start start") || times.get(0).plusSeconds(10).isBefore(times.get(1)), runs);
-    assertTrue(
-        times.get(0).isBefore(times.get(1)) && times.get(1).isBefore(times.get(2)),
-        times::toString);
-    project.sh("meshctl stack rm slow");
-  }
-
-  @Test
-  @Order(8)
   void refusesBesideComposeThroughALinkAndWithAFileInASubdirectory() {
     ProjectDirectory blog = ProjectDirectory.create(cluster, "blog");
     blog.sh(
@@ -360,7 +322,7 @@ class ComposeProjectsTest {
   }
 
   @Test
-  @Order(9)
+  @Order(8)
   void namedServiceActivatesItsProfile() {
     project.write(
         "part.yaml",
@@ -373,7 +335,7 @@ class ComposeProjectsTest {
   }
 
   @Test
-  @Order(10)
+  @Order(9)
   @LongTier
   void portStaysOnTheEnginesDefaultAddress() {
     cluster.script("stop", "--docker", "n1").orFail();
@@ -392,7 +354,7 @@ class ComposeProjectsTest {
   }
 
   @Test
-  @Order(11)
+  @Order(10)
   @LongTier
   void localBuildSurvivesItsRebuildInContainerdsStore() {
     project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");

@@ -21,7 +21,7 @@ class ComposeUpgradeTest {
       ProjectDirectory project = ProjectDirectory.create(nodes.cluster(), "shop");
       project.write(
           "compose.yaml",
-          "services: {db: {image: store, container_name: base, init: true, command: sleep 100000, ports: ['8080:80']}}");
+          "services: {db: {image: store, container_name: base, init: true, restart: always, command: sleep 100000, ports: ['8080:80']}}");
       project.sh("docker create --name seed busybox");
       tag(project, 2);
       String released = nodes.releasedCommand() + " stack deploy --compose shop";

@@ -13,9 +13,9 @@ record DeploySettings(PlannedService service, Setting file, Setting deploy) {
   static void translate(PlannedService service) {
     DeploySettings settings = new DeploySettings(service, service.file, service.file.get("deploy"));
     settings.mode();
-    settings.restartPolicy();
     settings.updateConfig("update_config", "UpdateConfig");
     settings.updateConfig("rollback_config", "RollbackConfig");
+    settings.restartPolicy();
     settings.placement();
     settings.limits();
     settings.reservations();
@@ -65,7 +65,7 @@ record DeploySettings(PlannedService service, Setting file, Setting deploy) {
         switch (condition.text()) {
           case "no", "none" -> RestartCondition.NONE;
           case "always", "any", "unless-stopped" -> RestartCondition.ANY;
-          case "" -> detailed.exists() ? RestartCondition.ANY : RestartCondition.ON_FAILURE;
+          case "" -> detailed.exists() ? RestartCondition.ANY : defaultCondition();
           default -> RestartCondition.ON_FAILURE;
         };
     policy.put("Condition", translated.word());
@@ -78,6 +78,19 @@ record DeploySettings(PlannedService service, Setting file, Setting deploy) {
       policy.put(
           "Condition", (retries ? RestartCondition.ON_FAILURE : RestartCondition.NONE).word());
     }
+  }
+
+  /** Compose's, unless the service's tasks come and go: none could then move to another node. */
+  private RestartCondition defaultCondition() {
+    if (!service.isPlain() || service.isJob()) {
+      return RestartCondition.ON_FAILURE;
+    }
+    if (RestartCondition.ON_FAILURE.matches(
+        service.deployed.at("/Spec/TaskTemplate/RestartPolicy/Condition").asText())) {
+      file.warn(
+          "without `restart` it is no longer restarted after a failure, and this change replaces its container once: write `restart: on-failure` to keep both");
+    }
+    return RestartCondition.NONE;
   }
 
   private void updateConfig(String key, String field) {

@@ -184,6 +184,7 @@ final class ProjectImages {
     platforms.translate(service, version, choice);
     // Other tasks try another node after a rejection.
     if (version.local()
+        && (service.isJob() || !service.isPlain())
         && RestartCondition.NONE.matches(service.task.at("/RestartPolicy/Condition").asText())) {
       service.localNeeds.add(
           "the node's copy of " + (image.isSet() ? image.text() : name(service)));

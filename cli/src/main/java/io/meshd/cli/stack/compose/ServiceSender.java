@@ -15,6 +15,7 @@ import io.meshd.cli.http.VersionedChange;
 import io.meshd.cli.stack.plan.DeployPlan;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -107,12 +108,25 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
   /** Adds to the spec what depends on the service as it runs. */
   private void complete(PlannedService service, JsonNode now, ObjectNode spec) {
     // Like `docker compose up`, a deploy starts what has stopped.
-    boolean restart = !stack.hasLiveTask(now) || restartsWithDependency(service);
+    Optional<String> stopped = stoppedRun(now);
+    boolean restart =
+        (stopped.isEmpty() && !stack.hasLiveTask(now)) || restartsWithDependency(service);
+    stopped
+        .or(() -> Optional.ofNullable(now.at("/Spec/Labels").path(ComposeLabels.START).textValue()))
+        .ifPresent(run -> spec.withObject("/Labels").put(ComposeLabels.START, run));
     if (service.mayKeepVolumes && (restart || (!service.isConverted() && differs(service, now)))) {
       spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.KEEP_VOLUMES, "true");
     }
     spec.withObject("/TaskTemplate")
         .put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
+  }
+
+  /** The run ID of the service's task, if that has a stopped container that can start again. */
+  private Optional<String> stoppedRun(JsonNode service) {
+    return stack.tasks(service).stream()
+        .filter(task -> task.status().hasEnded() && task.status().exits() != null)
+        .map(Tasks.Task::runId)
+        .findFirst();
   }
 
   /** Whether the deploy gives a deployed service other containers. */

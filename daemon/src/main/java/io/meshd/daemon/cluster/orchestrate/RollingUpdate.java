@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
@@ -35,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * tasks crash.
  *
  * <p>A task that reports its {@link TaskHealth} runs from its start, so its health counts instead:
- * it is monitored once it is healthy, and a failure while it is unhealthy.
+ * it is monitored once it is healthy, and a failure while it is unhealthy. One that outlives its
+ * process is also a failure once that has exited.
  */
 final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
@@ -147,7 +149,11 @@ final class RollingUpdate {
         && !slots.isEmpty()
         && slots.stream()
             .map(updated::first)
-            .allMatch(first -> first != null && first.status().runsWell());
+            .allMatch(
+                first ->
+                    first != null
+                        && first.status().runsWell()
+                        && !first.status().hasExitedByItself());
   }
 
   /** Says why the update waits, or takes back a reason that no longer holds. */
@@ -329,7 +335,7 @@ final class RollingUpdate {
 
   /** Whether the task has run, or has been over, for that time by the leader's clock. */
   private boolean elapsed(TaskRecord task, Duration time) {
-    boolean ended = task.status().state().terminal();
+    boolean ended = task.status().shown().terminal();
     if (!ended && !task.status().runsWell() && !task.status().reports(TaskHealth.UNHEALTHY)) {
       return false;
     }
@@ -372,6 +378,11 @@ final class RollingUpdate {
   private boolean hasFailed(Slot slot, TaskRecord first, Instant allReplacedAt) {
     if (first.status().reports(TaskHealth.UNHEALTHY)) {
       return true;
+    }
+    TaskExits exits = first.status().exits();
+    if (exits != null && first.status().hasExitedByItself()) {
+      // It is its service's only task, so the update is complete once its monitor time is over.
+      return !exits.last().is(TaskState.COMPLETE) || !PeriodicWork.is(service.spec());
     }
     if (!RestartTiming.endedByItself(first) || isPeriodicCompletion(first)) {
       return false;

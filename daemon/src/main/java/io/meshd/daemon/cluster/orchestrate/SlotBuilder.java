@@ -112,7 +112,11 @@ final class SlotBuilder {
       end(slot, task);
       return;
     }
-    if (task.nodeId().isEmpty() || mayStay(task) || mayFinish(task) || mayStillRun(task)) {
+    if (task.nodeId().isEmpty()
+        || (mayStay(task) && !lacksEngine(task))
+        || mayFinish(task)
+        || mayStillRun(task)
+        || awaitsNode(task)) {
       slot.live.add(task);
       return;
     }
@@ -124,6 +128,41 @@ final class SlotBuilder {
     if (reachable(task)) {
       slot.stopping.add(task);
     }
+  }
+
+  /** Whether the task's container is to start again, on a node that has lost its Engine. */
+  private boolean lacksEngine(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null && task.status().betweenRuns() && !node.runsContainers();
+  }
+
+  /**
+   * Whether the task keeps its container while its node or Engine is away, because no successor
+   * would run anywhere else.
+   */
+  private boolean awaitsNode(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    List<String> constraints = Constraint.of(task.spec());
+    return task.keepsContainer()
+        && node != null
+        && !node.drained()
+        && HostAccessCheck.allows(node, task.spec())
+        && Constraint.allMatch(constraints, node)
+        && (task.status().staysStopped()
+            || state.nodes().values().stream()
+                .noneMatch(
+                    other ->
+                        !other.id().equals(node.id()) && Constraint.allMatch(constraints, other)));
+  }
+
+  /**
+   * Whether a task that loses its node gets a successor. Under Compose, the restart policy only
+   * concerns the exits of a process.
+   */
+  private static boolean isReplaceable(TaskRecord task) {
+    return task.keepsContainer()
+        ? !task.status().staysStopped()
+        : !RestartTiming.neverRestarts(task.spec());
   }
 
   /** Whether the task is on a drained node, and its replacement starts first. */
@@ -148,9 +187,9 @@ final class SlotBuilder {
     return task.jobIteration() != null && node != null && reachable(task) && node.drained();
   }
 
-  /** Ends a task that cannot stay on its node; replaced unless the restart policy is "none". */
+  /** Ends a task that cannot stay on its node. */
   private void end(Slot slot, TaskRecord task) {
-    if (!RestartTiming.neverRestarts(task.spec())) {
+    if (isReplaceable(task)) {
       plan.end(task, TaskState.SHUTDOWN);
       return;
     }
@@ -164,7 +203,7 @@ final class SlotBuilder {
    */
   private boolean mayStillRun(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    if (node == null || reachable(task) || !RestartTiming.neverRestarts(task.spec())) {
+    if (node == null || reachable(task) || isReplaceable(task)) {
       return false;
     }
     return !plan.hasPassed(lostAt(node));

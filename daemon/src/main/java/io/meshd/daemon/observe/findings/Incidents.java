@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.findings;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
@@ -88,13 +89,22 @@ public final class Incidents implements StateListener {
 
   private void onTask(@Nullable TaskRecord old, @Nullable TaskRecord task, ClusterState state) {
     if (task != null
-        && (old == null || !old.status().state().terminal())
-        && task.status().state().terminal()
-        && FixedText.TASK_OUT_OF_MEMORY.matches(task.status().err())
+        && ranOutOfMemory(old == null ? null : old.status(), task.status())
         && state.services().containsKey(task.serviceId())) {
       String where = task.shortName(state.nodes()) + " on " + state.hostname(task.nodeId());
       add(Kind.OUT_OF_MEMORY, task.serviceId(), task.updatedAt(), where);
     }
+  }
+
+  private static boolean ranOutOfMemory(TaskRecord.@Nullable Status old, TaskRecord.Status now) {
+    TaskExits exits = now.exits();
+    if (exits != null) {
+      TaskExits before = old == null ? null : old.exits();
+      return exits.last().oomKilled() && (before == null || !before.last().equals(exits.last()));
+    }
+    return (old == null || !old.state().terminal())
+        && now.state().terminal()
+        && FixedText.TASK_OUT_OF_MEMORY.matches(now.err());
   }
 
   private void onService(

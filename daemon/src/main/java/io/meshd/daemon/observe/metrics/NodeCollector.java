@@ -293,7 +293,9 @@ final class NodeCollector implements MultiCollector {
       List.of(TaskState.values()).forEach(each -> states.put(each, 0));
       tasks.stream()
           .filter(counted)
-          .forEach(task -> states.merge(task.status().state(), 1, Integer::sum));
+          .map(TaskRecord::status)
+          .map(status -> status.betweenRuns() ? status.shown() : status.state())
+          .forEach(one -> states.merge(one, 1, Integer::sum));
       gauges(
           name,
           help,

@@ -127,7 +127,7 @@ public final class StatsRoutes {
       LastReading<Report> last = readings.get(task.nodeId());
       if (node == null
           || last == null
-          || !(task.status().started() || task.status().state() == TaskState.STARTING)
+          || !(task.status().started() || task.status().shown() == TaskState.STARTING)
           || !(services.isEmpty() || services.contains(task.serviceId()))) {
         continue;
       }

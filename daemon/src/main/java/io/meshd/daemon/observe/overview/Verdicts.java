@@ -108,7 +108,7 @@ final class Verdicts {
 
   /** {@code ejected}: whether a node avoids it for a while, which costs its clients nothing. */
   @Nullable Result ofTask(TaskRecord task, boolean ejected) {
-    TaskState state = task.status().state();
+    TaskState state = task.status().shown();
     Result result = ejected ? Result.NOTE : Result.OK;
     if (isPaused(task) || (state.endedByItself() && state != TaskState.COMPLETE)) {
       result = Result.ERROR;

@@ -14,6 +14,7 @@ import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.volume.WaitingSlot;
@@ -27,7 +28,10 @@ import java.util.Objects;
 import java.util.Optional;
 import org.apache.commons.lang3.StringUtils;
 
-/** Finds the {@link Gap}s and crash loops of one service. A replica is its tasks, newest first. */
+/**
+ * Finds the {@link Gap}s and crash loops of one service. A replica is its tasks or their {@link
+ * TaskRuns}, newest first.
+ */
 final class Replicas {
   private static final int CRASHES_OF_A_LOOP = 3;
   private static final int ERROR_CHARS = 300;
@@ -66,6 +70,7 @@ final class Replicas {
                 Comparator.comparing(TaskRecord::wanted)
                     .thenComparing(task -> time(task.createdAt()))
                     .reversed())
+            .flatMap(task -> TaskRuns.all(task, state).stream())
             .toList();
     anyStops = all.stream().anyMatch(this::stops);
     Services.UpdateStatus update = service.updateStatus();
@@ -119,7 +124,16 @@ final class Replicas {
             .findFirst()
             .orElse(null),
         anyStops ? null : BlockedUpdate.of(service, tasks, now, this::describe),
-        WaitingSlot.all(writers, service, tasks, now));
+        WaitingSlot.all(writers, service, tasks, now),
+        wanted.stream()
+            .map(List::getFirst)
+            .filter(task -> task.status().staysStopped())
+            .findFirst()
+            .orElse(null));
+  }
+
+  private static boolean isStoppedByUser(TaskRecord task) {
+    return task.status().staysStopped() && task.status().state() == TaskState.SHUTDOWN;
   }
 
   private boolean hasGivenUp(List<TaskRecord> replica) {
@@ -206,6 +220,9 @@ final class Replicas {
                   task.name(),
                   node.hostname(),
                   node.lost() ? "does not respond" : "runs no meshd"));
+    }
+    if (isStoppedByUser(task)) {
+      return new Gap(Gap.Kind.FAILED, changed, describe(task));
     }
     if (hasFailed(task) || task.desiredState() == TaskState.COMPLETE) {
       boolean forGood = task.desiredState() == TaskState.COMPLETE;

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param restarts of a replica whose tasks keep ending, however long they run; null for none
  * @param jobFailure why a job has given up, or null
  * @param waiting the slots that wait for their data; only managers know them
+ * @param stopped a task that is missed, and whose container stays stopped; null for none
  */
 public record ServiceCondition(
     ServiceRecord service,
@@ -43,7 +44,8 @@ public record ServiceCondition(
     @Nullable Restarts restarts,
     @Nullable String jobFailure,
     @Nullable BlockedUpdate blockedUpdate,
-    List<WaitingSlot> waiting) {
+    List<WaitingSlot> waiting,
+    @Nullable TaskRecord stopped) {
 
   /** {@code faulty}: false for what may be periodic work, or daily reboots. */
   public record Restarts(Duration interval, boolean faulty, String last) {}

@@ -108,11 +108,20 @@ public final class StartOrder {
     if (leadsTo(state, target, service)) {
       return Optional.of(name + ", which in turn waits for " + service.name() + " (a cycle)");
     }
-    if (RestartTiming.neverRestarts(target.spec().taskTemplate()) && !isReady(state, name)) {
+    if (RestartTiming.neverRestarts(target.spec().taskTemplate())
+        && !isReady(state, name)
+        && !mayBecomeReady(state, target)) {
       return Optional.of(name + ", which runs only once, and counts only while it runs");
     }
     boolean off = !ServiceSpecs.global(target.spec()) && ServiceSpecs.replicas(target.spec()) == 0;
     return off ? Optional.of(name + ", which has 0 replicas") : Optional.empty();
+  }
+
+  /** Most servers of a Compose project have no restart policy, so it does not mark a one-shot. */
+  private static boolean mayBecomeReady(ClusterState state, ServiceRecord target) {
+    return state.tasks().values().stream()
+        .filter(task -> task.serviceId().equals(target.id()))
+        .anyMatch(task -> task.keepsContainer() && task.wanted() && !task.status().staysStopped());
   }
 
   private boolean leadsTo(ClusterState state, ServiceRecord from, ServiceRecord to) {

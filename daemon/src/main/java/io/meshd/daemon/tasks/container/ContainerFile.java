@@ -64,7 +64,7 @@ record ContainerFile(Path path) {
     return Files.exists(mark());
   }
 
-  private void clearInterrupted() throws IOException {
+  void clearInterrupted() throws IOException {
     DurableFiles.delete(mark());
   }
 

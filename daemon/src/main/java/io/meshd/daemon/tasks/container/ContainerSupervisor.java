@@ -12,7 +12,9 @@ import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.ImageStore;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.RestartPermit;
 import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +99,13 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.kept = new KeptVolumes(folder);
     this.orphans =
         new OrphanContainers(
-            engine, containers, kept, this::knows, this::endedTask, this::networksInUse);
+            engine,
+            containers,
+            kept,
+            this::knows,
+            id -> findEnded(id) != null,
+            this::networksInUse,
+            this::networksAreKnown);
     this.events =
         new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {
@@ -144,15 +152,10 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
 
   private void onEvent(JsonNode event) {
     boolean signal = event.path("Action").asText().equals("kill");
-    with(taskOf(event), signal ? ContainerTask::onSignal : ContainerTask::look);
+    with(taskOf(event), signal ? task -> task.onSignal(event) : ContainerTask::look);
     if (event.path("Action").asText().equals("start") && findEnded(taskOf(event)) != null) {
       orphans.soon();
     }
-  }
-
-  private @Nullable DesiredTask endedTask(String id) {
-    ContainerTask ended = findEnded(id);
-    return ended == null ? null : ended.task();
   }
 
   private static String taskOf(JsonNode event) {
@@ -179,6 +182,18 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       }
     }
     return ids;
+  }
+
+  /** After a reboot, the outline of a task that will run again lacks its node-local networks. */
+  private boolean networksAreKnown() {
+    return allStored().stream()
+        .filter(stored -> stored.restarts() != null && !stored.phase().terminal())
+        .noneMatch(stored -> TaskSpecFiles.isOutline(stored.task()));
+  }
+
+  @Override
+  public void keepContainer(String taskId, RestartPermit permit) {
+    with(taskId, task -> task.permit(permit));
   }
 
   @Override
@@ -243,8 +258,10 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   }
 
   @Override
-  public void logs(String taskId, Selection selection, LogSink sink) throws IOException {
-    StoredTask stored = require(taskId).stored();
+  public void logs(String taskId, Selection selection, LogSink sink)
+      throws IOException, InterruptedException {
+    ContainerTask task = require(taskId);
+    StoredTask stored = task.stored();
     var container = stored.task().container();
     if (container == null) {
       return;
@@ -256,10 +273,14 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     if (stored.containerId() != null) {
       runs.add(stored.containerId());
     }
-    read(runs, Boolean.TRUE.equals(container.spec().containerSpec().tty()), selection, sink);
-    ContainerTask task = find(taskId);
-    if (task != null
-        && (task.stored().isUnhealthy() || TaskHealth.UNHEALTHY.matches(task.stored().health()))
+    boolean tty = Boolean.TRUE.equals(container.spec().containerSpec().tty());
+    if (selection.follow() && stored.restarts() != null && stored.containerId() != null) {
+      new ContinuedLog(new ContainerLog(engine, stored.containerId(), tty), task, selection, sink)
+          .follow();
+    } else {
+      read(runs, tty, selection, sink);
+    }
+    if ((task.stored().isUnhealthy() || TaskHealth.UNHEALTHY.matches(task.stored().health()))
         && !runs.isEmpty()) {
       EngineContainers.ContainerState last = containers.inspect(runs.getLast());
       if (last != null && last.failedCheck() != null) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Comparators;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
 import io.meshd.daemon.tasks.engine.BridgeDevices;
@@ -13,6 +14,8 @@ import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +57,6 @@ final class EngineContainers {
   final EngineImages images;
   final ChosenNames names;
   final FoundMounts mounts;
-  final RestartedContainers restarted;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -84,7 +86,6 @@ final class EngineContainers {
     this.images = new EngineImages(calls);
     this.names = new ChosenNames(calls);
     this.mounts = new FoundMounts(calls);
-    this.restarted = new RestartedContainers(existing);
   }
 
   /**
@@ -95,6 +96,7 @@ final class EngineContainers {
    * @param error why it could not be started, or empty
    * @param health starting, healthy, unhealthy; empty without a health check
    * @param ports of the node that lead to the container
+   * @param stopSignal of the image or the service; empty if neither has one
    */
   record ContainerState(
       String id,
@@ -106,7 +108,10 @@ final class EngineContainers {
       String error,
       String health,
       @Nullable FailedCheck failedCheck,
-      List<HostPort> ports) {
+      List<HostPort> ports,
+      Instant startedAt,
+      Instant finishedAt,
+      String stopSignal) {
     boolean runs() {
       return pid > 0
           && (status.equals("running") || status.equals("paused") || status.equals("restarting"));
@@ -130,8 +135,7 @@ final class EngineContainers {
         HostAccessConfig.of(asked.spec().containerSpec().host(), permissions);
     List<PayloadFolders.Binding> files = payloads.write(task.id());
     if (files.isEmpty() && asked.hasPayloads()) {
-      // After a crash or a change of role, the node's state can be older than the task for a while.
-      throw new IOException("this node has not received the task's secrets and configs yet");
+      throw lackOfPayloads();
     }
     DesiredContainer container = asked.with(files);
     images.ensureAll(task.serviceId(), container, registryAuth.apply(task.id()), pulling);
@@ -140,9 +144,7 @@ final class EngineContainers {
           ComposeImages.complete(
               task, container, calls.get("/images/" + container.image() + "/json"));
     }
-    if (container.networks().stream().anyMatch(network -> !network.internal())) {
-      bridges.prepareEgress().run();
-    }
+    prepareEgress(container);
     List<String> joined = new ArrayList<>();
     for (DesiredContainer.Network network : container.networks()) {
       joined.add(networks.ensure(network));
@@ -151,9 +153,7 @@ final class EngineContainers {
       networks.ensure(network.getKey(), network.getValue());
       joined.add(network.getValue().name());
     }
-    if (!container.nodeLocal().isEmpty()) {
-      bridges.cover().accept(BridgeDevices.in(calls.get(BridgeDevices.LIST)));
-    }
+    coverBridges(container);
     swarm.checkVolumes(container, calls);
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
@@ -164,6 +164,39 @@ final class EngineContainers {
               Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
     }
     return id;
+  }
+
+  /** Restores what a task's stopped container needs of this node, as after a reboot. */
+  void prepareRestart(DesiredTask task) throws IOException {
+    DesiredContainer container = swarm.mountedBy(Objects.requireNonNull(task.container()));
+    var _ = HostAccessConfig.of(container.spec().containerSpec().host(), permissions);
+    if (!payloads.restore(task.id()) && container.hasPayloads()) {
+      throw lackOfPayloads();
+    }
+    prepareEgress(container);
+    coverBridges(container);
+  }
+
+  /** Keeps a task's specification for the next daemon. */
+  void keepSpec(DesiredTask task) throws IOException {
+    payloads.specs().keep(task);
+  }
+
+  /** After a crash or a change of role, the node's state can be older than the task for a while. */
+  private static IOException lackOfPayloads() {
+    return new IOException("this node has not received the task's secrets and configs yet");
+  }
+
+  private void prepareEgress(DesiredContainer container) {
+    if (container.networks().stream().anyMatch(network -> !network.internal())) {
+      bridges.prepareEgress().run();
+    }
+  }
+
+  private void coverBridges(DesiredContainer container) throws IOException {
+    if (!container.nodeLocal().isEmpty()) {
+      bridges.cover().accept(BridgeDevices.in(calls.get(BridgeDevices.LIST)));
+    }
   }
 
   /**
@@ -285,7 +318,19 @@ final class EngineContainers {
         EngineErrors.withoutSecrets(state.path("Error").asText("")),
         health.equals("none") ? "" : health,
         FailedCheck.last(state.path("Health")),
-        ports(found.path("NetworkSettings").path("Ports")));
+        ports(found.path("NetworkSettings").path("Ports")),
+        time(state.path("StartedAt")),
+        time(state.path("FinishedAt")),
+        found.at("/Config/StopSignal").asText(""));
+  }
+
+  /** The Engine has the year 1 for a time that it does not know. */
+  private static Instant time(JsonNode text) {
+    try {
+      return Comparators.max(Instant.parse(text.asText()), Instant.EPOCH);
+    } catch (DateTimeParseException _) {
+      return Instant.EPOCH;
+    }
   }
 
   /** Parses {@code {"80/tcp": [{"HostIp": "0.0.0.0", "HostPort": "32768"}, ...]}}, without IPv6. */
@@ -316,6 +361,10 @@ final class EngineContainers {
 
   EngineNetworks networks() {
     return networks;
+  }
+
+  ExitCauses exitCauses() {
+    return new ExitCauses(calls);
   }
 
   /** See {@link EngineStop#hasStopped}. */

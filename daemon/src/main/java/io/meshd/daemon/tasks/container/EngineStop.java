@@ -19,7 +19,7 @@ import java.util.Map;
  */
 final class EngineStop {
   /** How many events dockerd keeps in memory (moby, daemon/events). */
-  private static final int KEPT_EVENTS = 256;
+  static final int KEPT_EVENTS = 256;
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -31,7 +31,7 @@ final class EngineStop {
    */
   static boolean hasStopped(EngineCalls calls, String id, boolean watched) throws IOException {
     try {
-      if (calls.get("/info").path("LiveRestoreEnabled").asBoolean()) {
+      if (hasLiveRestore(calls)) {
         return false;
       }
       List<JsonNode> events = keptEvents(calls.engine());
@@ -47,7 +47,11 @@ final class EngineStop {
     }
   }
 
-  private static List<JsonNode> keptEvents(Engine engine) throws IOException {
+  static boolean hasLiveRestore(EngineCalls calls) throws IOException {
+    return calls.get("/info").path("LiveRestoreEnabled").asBoolean();
+  }
+
+  static List<JsonNode> keptEvents(Engine engine) throws IOException {
     Instant now = Instant.now();
     String query = "/events?since=1&until=%d.%09d".formatted(now.getEpochSecond(), now.getNano());
     try (EngineAnswer answer = engine.ask("GET", query, null, Map.of(), LIMIT);

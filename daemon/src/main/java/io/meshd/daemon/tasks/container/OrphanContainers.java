@@ -5,7 +5,6 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.engine.VolumeArchive;
-import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -14,14 +13,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Removes containers and networks that no task needs: containers of tasks that this node has
- * forgotten, or could not note before meshd ended. Stops those of ended tasks that run again, as
+ * forgotten, or could not note before meshd ended. Kills those of ended tasks that run again, as
  * after {@code docker restart}, and frees the names that they still hold. Waits while the Engine is
  * away.
  */
@@ -34,8 +32,9 @@ final class OrphanContainers implements AutoCloseable {
   private final EngineContainers containers;
   private final KeptVolumes kept;
   private final Predicate<String> known;
-  private final Function<String, @Nullable DesiredTask> ended;
+  private final Predicate<String> ended;
   private final Supplier<List<String>> networks;
+  private final BooleanSupplier networksAreKnown;
 
   private final AtomicBoolean wanted = new AtomicBoolean();
   private final ControlLoop loop =
@@ -46,22 +45,25 @@ final class OrphanContainers implements AutoCloseable {
 
   /**
    * @param known whether this node still knows a task, by its ID
-   * @param ended finds a task that has ended, by its ID
+   * @param ended whether a task has ended, by its ID
    * @param networks IDs of the cluster's networks that tasks are on
+   * @param networksAreKnown whether that list is complete
    */
   OrphanContainers(
       Engine engine,
       EngineContainers containers,
       KeptVolumes kept,
       Predicate<String> known,
-      Function<String, @Nullable DesiredTask> ended,
-      Supplier<List<String>> networks) {
+      Predicate<String> ended,
+      Supplier<List<String>> networks,
+      BooleanSupplier networksAreKnown) {
     this.engine = engine;
     this.containers = containers;
     this.kept = kept;
     this.known = known;
     this.ended = ended;
     this.networks = networks;
+    this.networksAreKnown = networksAreKnown;
   }
 
   /** The first call starts the regular runs too. */
@@ -85,7 +87,9 @@ final class OrphanContainers implements AutoCloseable {
     } catch (NoEngineException _) {
       return;
     }
-    errors.attempt(() -> containers.networks().removeOthers(networks));
+    if (networksAreKnown.getAsBoolean()) {
+      errors.attempt(() -> containers.networks().removeOthers(networks));
+    }
     errors.throwIfAny();
   }
 
@@ -95,10 +99,9 @@ final class OrphanContainers implements AutoCloseable {
       String task = ExistingContainers.taskOf(container);
       if (!keep.test(task)) {
         errors.attempt(() -> containers.existing().remove(id, !kept.areIn(container)));
-      } else if (container.path("State").asText().equals("running") && ended.apply(task) != null) {
-        errors.attempt(() -> containers.restarted.stop(id, ended.apply(task)));
-      } else if (container.path("State").asText().matches("exited|created")
-          && ended.apply(task) != null) {
+      } else if (container.path("State").asText().equals("running") && ended.test(task)) {
+        errors.attempt(() -> containers.existing().kill(id));
+      } else if (container.path("State").asText().matches("exited|created") && ended.test(task)) {
         errors.attempt(() -> containers.names.release(container));
       }
     }

@@ -10,6 +10,10 @@
  * when its health check succeeds, or without one when it listens on its published ports. Containers
  * outlive the daemon and are found again by their IDs.
  *
+ * <p>The task of a Compose project's plain service outlives its process, and starts the same
+ * container again. The Engine's restart policy is always {@code no}: after a boot it would start a
+ * container without its secrets, whose task may have been replaced.
+ *
  * <p>For a task's networks the Engine has networks with {@code --subnet} and {@code -o
  * mesh.for=tasks}, which accept other containers only if the cluster's network is attachable. When
  * the Engine starts a container, meshd's network plugin makes its interfaces. The container's

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
@@ -29,6 +30,9 @@ final class LocalRestart {
   static boolean due(TaskRecord record, List<TaskRun> runs, ClusterState state, Instant now) {
     if (!record.reachable() || record.desiredState() != TaskState.RUNNING || runs.isEmpty()) {
       return false;
+    }
+    if (record.keepsContainer() && CommandFormat.agreed(state) >= CommandFormat.KEPT_CONTAINERS) {
+      return false; // it has lost its container, perhaps one that was to stay stopped
     }
     List<TaskRecord> slot = new ArrayList<>();
     runs.forEach(run -> slot.add(ended(record, run)));

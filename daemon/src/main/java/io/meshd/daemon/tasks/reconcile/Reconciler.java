@@ -132,6 +132,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** From now on starts no task, and has the nodes send no new connections to those that run. */
   public void prepareShutdown() {
     shuttingDown = true;
+    passes.wake(); // withdraws the permits to restart containers
     forwarding.passes().wake();
   }
 

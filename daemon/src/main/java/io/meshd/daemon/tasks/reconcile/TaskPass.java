@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.host.link.NodeBridges;
@@ -8,12 +9,15 @@ import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.network.forwarding.TaskFacts;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.RestartPermit;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
 import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
@@ -31,6 +35,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
@@ -55,6 +60,9 @@ final class TaskPass {
 
   /** Containers of an earlier daemon without a process: a booting Engine reports their end late. */
   private final Set<String> vanished = ConcurrentHashMap.newKeySet();
+
+  /** How often each task had exited at the last pass; only for those that have. */
+  private final Map<String, Integer> exits = new HashMap<>();
 
   /** The facts that the previous daemon left, for tasks that this one has not looked at. */
   private volatile Map<String, TaskFacts> inherited;
@@ -201,6 +209,7 @@ final class TaskPass {
       }
       throw e;
     }
+    forgetRoutesAfterExit(task.id());
     if (ended(task.id()) || (!checkDevices && isSettled(record, state))) {
       return;
     }
@@ -236,6 +245,22 @@ final class TaskPass {
       if (record.overlayPorts() != null && status != null) {
         reports.confirmRoutes(task.id(), status);
       }
+    }
+  }
+
+  /** A container that starts again has a new namespace. */
+  private void forgetRoutesAfterExit(String id) {
+    TaskStatus status = tasks.status(id);
+    TaskExits now = status == null ? null : status.exits();
+    if (now == null) {
+      return;
+    }
+    Integer before = exits.put(id, now.count());
+    // The first pass of a daemon finds the routes of a running container in place.
+    if (before == null ? connected.contains(id) : before != now.count()) {
+      repliesRouted.remove(id);
+      replyPaths.forget(id);
+      ingressReplies.forget(id);
     }
   }
 
@@ -307,6 +332,7 @@ final class TaskPass {
 
   /** 3. Starts prepared tasks. The switch knows them by now, so their first packet passes. */
   void launch(ClusterState state, boolean stale, Predicate<String> mayStart) {
+    permitRestarts(state, id -> !stale && connected.contains(id) && mayStart.test(id));
     if (stale) {
       return;
     }
@@ -326,6 +352,43 @@ final class TaskPass {
               id, "waiting for " + writer + " to stop, which may write to the same mounts");
         }
       }
+    }
+  }
+
+  /** Older managers could not record that a task is between two runs, so it ends for them. */
+  private void permitRestarts(ClusterState state, Predicate<String> mayStart) {
+    for (TaskRecord record : own(state)) {
+      if (record.keepsContainer()
+          && !ended(record.id())
+          && CommandFormat.agreed(state) >= CommandFormat.KEPT_CONTAINERS) {
+        boolean wanted =
+            record.reachable()
+                && record.desiredState() == TaskState.RUNNING
+                && mayStart.test(record.id());
+        isolate(record, () -> tasks.keepContainer(record.id(), permit(record, state, wanted)));
+      }
+    }
+  }
+
+  private RestartPermit permit(TaskRecord record, ClusterState state, boolean wanted) {
+    return new RestartPermit(
+        wanted,
+        TaskRuns.isAskedToStart(record, state)
+            ? TaskExits.runId(record.id(), record.status().exits())
+            : null,
+        wanted ? wholeAfterReboot(record, state) : null);
+  }
+
+  private @Nullable DesiredTask wholeAfterReboot(TaskRecord record, ClusterState state) {
+    DesiredTask known = tasks.task(record.id());
+    if (known == null || !TaskSpecFiles.isOutline(known)) {
+      return null;
+    }
+    try {
+      return DesiredTasks.of(record, state, dataplane.underlay());
+    } catch (IOException e) {
+      refuse(record, String.valueOf(e.getMessage()));
+      return null;
     }
   }
 
@@ -377,6 +440,7 @@ final class TaskPass {
       // Before the namespace is removed: an open TAP would keep it alive.
       task.networks().forEach(n -> dataplane.detachTap(PortNames.task(id, n.networkId())));
       connected.remove(id);
+      exits.remove(id);
       repliesRouted.remove(id);
       replyPaths.forget(id);
       ingressReplies.forget(id);
@@ -399,6 +463,7 @@ final class TaskPass {
           && !record.status().state().terminal()
           && (record.status().state() != TaskReports.stateOf(status.phase())
               || !Objects.equals(record.status().health(), status.health())
+              || !Objects.equals(record.status().exits(), status.exits())
               || lacksMounts(record, status, state))
           && status.at().isBefore(before)) {
         reports.repeat(id, status);

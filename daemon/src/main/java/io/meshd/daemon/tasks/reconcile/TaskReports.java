@@ -90,7 +90,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   public void onStatus(String taskId, TaskStatus status) {
     Runnable tell;
     synchronized (this) {
-      if (status.phase().compareTo(TaskStatus.Phase.RUNNING) < 0) {
+      if (status.phase().compareTo(TaskStatus.Phase.RUNNING) < 0 && status.exits() == null) {
         starting.add(taskId);
       } else {
         starting.remove(taskId);
@@ -174,6 +174,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
             status.openPorts())
         .withHealth(status.health())
         .withMountData(status.mountData())
+        .withExits(status.exits())
         .abbreviated();
   }
 
@@ -246,10 +247,11 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     return tick.minusMillis(System.currentTimeMillis() % tick.toMillis());
   }
 
-  /** Whether others wait for a report: a task has ended, opens a port, or runs as one of few. */
+  /** Whether others wait for a report: a task has exited, opens a port, or runs as one of few. */
   private boolean anyUrgent() {
     for (TaskRecord.Status status : waiting.values()) {
       if (status.state().terminal()
+          || status.betweenRuns()
           || status.openPorts() != null
           || (status.state() == TaskState.RUNNING && starting.size() < MANY)) {
         return true;

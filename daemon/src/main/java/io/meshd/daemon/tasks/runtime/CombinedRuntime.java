@@ -86,6 +86,11 @@ public final class CombinedRuntime implements TaskRuntime {
   }
 
   @Override
+  public void keepContainer(String taskId, RestartPermit permit) {
+    runtimeOf(taskId).keepContainer(taskId, permit);
+  }
+
+  @Override
   public void explainWait(String taskId, String why) {
     runtimeOf(taskId).explainWait(taskId, why);
   }

@@ -21,9 +21,11 @@ import org.slf4j.LoggerFactory;
  *     \____________\-> REJECTED   \-> FAILED            (SHUTDOWN from everywhere)
  * </pre>
  *
- * Every step is on disk before it is reported, except those of {@link #advance}. The public methods
- * return soon and can be repeated. All state is guarded by {@code this}; {@link #stored} and {@link
- * #status} read without the lock, because a step may wait for the disk.
+ * A task that keeps its container returns from RUNNING to STARTING when its process exits.
+ *
+ * <p>Every step is on disk before it is reported, except those of {@link #advance}. The public
+ * methods return soon and can be repeated. All state is guarded by {@code this}; {@link #stored}
+ * and {@link #status} read without the lock, because a step may wait for the disk.
  */
 public abstract class ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);

@@ -86,6 +86,19 @@ public final class PayloadFolders {
     return bindings;
   }
 
+  /** Writes a task's files again if a reboot has taken them; false if the state has none. */
+  public synchronized boolean restore(String taskId) throws IOException {
+    if (Files.isDirectory(root.resolve(taskId))) {
+      return true;
+    }
+    try {
+      return !write(taskId).isEmpty();
+    } catch (IOException e) {
+      remove(taskId);
+      throw e;
+    }
+  }
+
   /**
    * Writes the files of a process task. It shares the node's file system, so /run/secrets comes as
    * one mount: the node needs no file there for each secret.

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param signalledAt when it got its stop signal, or null
  * @param health see {@link TaskStatus}
  * @param mountData see {@link TaskStatus}
+ * @param restarts of a task that keeps its container; null for any other
  */
 public record StoredTask(
     DesiredTask task,
@@ -52,7 +54,8 @@ public record StoredTask(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ProcessIdentity process,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String health,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> mountData,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RestartHistory restarts) {
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
   private static final String ENDED_UNSEEN =
@@ -110,6 +113,7 @@ public record StoredTask(
         null,
         null,
         null,
+        null,
         null);
   }
 
@@ -144,7 +148,8 @@ public record StoredTask(
         imageId,
         openPorts,
         health,
-        mountData);
+        mountData,
+        restarts == null ? null : restarts.exits());
   }
 
   public StoredTask to(TaskStatus.Phase next, String newMessage, @Nullable String error) {
@@ -167,6 +172,8 @@ public record StoredTask(
   public StoredTask running(int processId, TaskHealth now, @Nullable String error) {
     Copy copy = withPhase(TaskStatus.Phase.RUNNING, STARTED, error, processId, null, start());
     copy.health = now.word();
+    copy.restarts = restarts == null ? null : restarts.started();
+    copy.err = error == null && copy.restarts != null ? copy.restarts.note() : error;
     // Restart delays and outages are measured from a task's start, not from its last check.
     copy.changedAt = phase == TaskStatus.Phase.RUNNING ? changedAt : copy.changedAt;
     return copy.build();
@@ -209,6 +216,28 @@ public record StoredTask(
   public StoredTask ended(
       TaskStatus.Phase how, String newMessage, @Nullable String error, @Nullable Integer code) {
     return withPhase(how, newMessage, error, pid, code, startedAt).build();
+  }
+
+  public StoredTask withRestarts(RestartHistory history) {
+    Copy copy = new Copy();
+    copy.restarts = history;
+    return copy.build();
+  }
+
+  /** The task's process has exited, and the task keeps its container. */
+  public StoredTask betweenRuns(RestartHistory history, @Nullable String error) {
+    Integer code = Objects.requireNonNull(history.exits()).last().exitCode();
+    String next = history.exits().staysStopped() ? "stopped" : "restarting";
+    Copy copy = withPhase(TaskStatus.Phase.STARTING, next, error, null, code, start());
+    copy.process = null;
+    copy.health = null;
+    copy.restarts = history;
+    return copy.build();
+  }
+
+  @JsonIgnore
+  public boolean isBetweenRuns() {
+    return phase == TaskStatus.Phase.STARTING && restarts != null && restarts.exits() != null;
   }
 
   public StoredTask stopping() {
@@ -258,7 +287,7 @@ public record StoredTask(
     return copy.build();
   }
 
-  StoredTask withTask(DesiredTask other) {
+  public StoredTask withTask(DesiredTask other) {
     Copy copy = new Copy();
     copy.task = other;
     return copy.build();
@@ -344,6 +373,7 @@ public record StoredTask(
     @Nullable String signalledAt = StoredTask.this.signalledAt;
     @Nullable String health = StoredTask.this.health;
     @Nullable List<String> mountData = StoredTask.this.mountData;
+    @Nullable RestartHistory restarts = StoredTask.this.restarts;
 
     StoredTask build() {
       return new StoredTask(
@@ -368,7 +398,8 @@ public record StoredTask(
           process,
           signalledAt,
           health,
-          mountData);
+          mountData,
+          restarts);
     }
   }
 }

@@ -52,6 +52,12 @@ public interface TaskRuntime extends TaskLogs {
 
   void launch(String taskId);
 
+  /**
+   * Lets a container task outlive its process from now on. The permit replaces the previous one,
+   * and a restarted daemon has none.
+   */
+  default void keepContainer(String taskId, RestartPermit permit) {}
+
   /** Reports why a task is not launched yet. */
   void explainWait(String taskId, String why);
 

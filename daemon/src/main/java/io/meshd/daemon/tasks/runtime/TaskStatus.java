@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.runtime;
 
+import io.meshd.api.TaskExits;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param health a {@link io.meshd.api.TaskHealth}; null for a task that runs only while it is
  *     healthy
  * @param mountData see {@link io.meshd.daemon.state.TaskRecord.Status}
+ * @param exits see there too
  */
 public record TaskStatus(
     Phase phase,
@@ -32,7 +34,8 @@ public record TaskStatus(
     @Nullable String imageId,
     @Nullable List<String> openPorts,
     @Nullable String health,
-    @Nullable List<String> mountData) {
+    @Nullable List<String> mountData,
+    @Nullable TaskExits exits) {
 
   /** A status without ports and container. */
   public TaskStatus(
@@ -42,7 +45,7 @@ public record TaskStatus(
       @Nullable String err,
       @Nullable Integer pid,
       @Nullable Integer exitCode) {
-    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null, null, null);
+    this(phase, at, message, err, pid, exitCode, List.of(), null, null, null, null, null, null);
   }
 
   /** The task states that a node sets, with the same names and order as in the API's enum. */

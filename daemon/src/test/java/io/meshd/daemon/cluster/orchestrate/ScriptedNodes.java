@@ -4,6 +4,7 @@ import com.google.common.collect.Comparators;
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
@@ -13,9 +14,11 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.tasks.runtime.RestartHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -38,6 +41,9 @@ final class ScriptedNodes {
   /** When each step began, by task ID and the state that the step leads to. */
   private final Map<String, Instant> began = new HashMap<>();
 
+  /** Of the tasks that keep their container, by ID. */
+  private final Map<String, RestartHistory> histories = new HashMap<>();
+
   private record Transition(TaskState state, Duration delay, @Nullable TaskHealth health) {
     Transition(TaskState state, Duration delay) {
       this(state, delay, null);
@@ -53,18 +59,66 @@ final class ScriptedNodes {
   /** Reports the task's next state if it is due, and returns the time at which it is due. */
   Instant advance(TaskRecord task, TaskScript script, Instant now) {
     Transition next = next(task, script);
+    String run = TaskExits.runId(task.id(), task.status().exits());
+    Duration wait = Duration.ZERO;
+    if (task.status().betweenRuns() && task.wanted()) {
+      if (TaskRuns.isAskedToStart(task, cluster.state())) {
+        run += " asked";
+      } else {
+        wait = history(task).delay(task.spec().restartPolicy());
+      }
+    }
+    if (wait == null) {
+      return Instant.MAX;
+    }
     Instant due =
         began
-            .computeIfAbsent(task.id() + next.state() + next.health(), _ -> now.plus(latency.get()))
-            .plus(next.delay());
+            .computeIfAbsent(run + next.state() + next.health(), _ -> now.plus(latency.get()))
+            .plus(task.status().betweenRuns() ? wait : next.delay());
     if (!due.isAfter(now)) {
       String at = Times.format(now);
       Command.Report report =
           new Command.Report(
-              task.id(), status(task, next, script, at).withMountData(mountData(task, script)));
+              task.id(),
+              withExits(task, status(task, next, script, at))
+                  .withMountData(mountData(task, script)));
       cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
     }
     return due;
+  }
+
+  private RestartHistory history(TaskRecord task) {
+    return histories.getOrDefault(task.id(), RestartHistory.EMPTY);
+  }
+
+  /** A task that keeps its container reports its exit in place of its end. */
+  private TaskRecord.Status withExits(TaskRecord task, TaskRecord.Status status) {
+    NodeRecord node = Objects.requireNonNull(cluster.state().nodes().get(task.nodeId()));
+    if (!task.keepsContainer()
+        || !node.knows(CommandFormat.KEPT_CONTAINERS)
+        || status.state() == TaskState.REJECTED) {
+      return status;
+    }
+    RestartHistory history = history(task);
+    if (status.state().endedByItself()) {
+      TaskExits.Run run =
+          new TaskExits.Run(
+              task.status().timestamp(),
+              status.timestamp(),
+              status.state().word(),
+              Objects.requireNonNullElse(status.exitCode(), 0),
+              false);
+      history = history.exited(run, status.err(), task.spec().restartPolicy());
+      histories.put(task.id(), history);
+      return status.in(TaskState.STARTING, status.timestamp()).withExits(history.exits());
+    }
+    if (status.state() == TaskState.RUNNING) {
+      history = history.started();
+      histories.put(task.id(), history);
+    }
+    return status
+        .withError(status.err() == null ? history.note() : status.err())
+        .withExits(history.exits());
   }
 
   /** Reports the pulls that are due, and returns the earliest time at which one is. */

@@ -539,7 +539,8 @@ class ContainerTaskTest {
             });
   }
 
-  private static List<String> lines(ContainerSupervisor supervisor, int tail) throws IOException {
+  private static List<String> lines(ContainerSupervisor supervisor, int tail)
+      throws IOException, InterruptedException {
     List<String> lines = new ArrayList<>();
     supervisor.logs(
         "task",

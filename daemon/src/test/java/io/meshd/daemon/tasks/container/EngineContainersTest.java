@@ -155,8 +155,9 @@ class EngineContainersTest {
             containers(folder),
             new KeptVolumes(folder),
             _ -> true,
-            _ -> null,
-            List::of)) {
+            _ -> false,
+            List::of,
+            () -> true)) {
       orphans.removeAll();
     }
 

@@ -96,6 +96,7 @@ class GoldenTaskTest {
           null,
           null,
           null,
+          null,
           null);
 
   @Test

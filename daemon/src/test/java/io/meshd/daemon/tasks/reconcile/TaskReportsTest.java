@@ -86,6 +86,18 @@ class TaskReportsTest {
 
   private static TaskStatus status(Phase phase, @Nullable List<String> openPorts) {
     return new TaskStatus(
-        phase, Instant.EPOCH, "", null, null, null, List.of(), null, null, openPorts, null, null);
+        phase,
+        Instant.EPOCH,
+        "",
+        null,
+        null,
+        null,
+        List.of(),
+        null,
+        null,
+        openPorts,
+        null,
+        null,
+        null);
   }
 }

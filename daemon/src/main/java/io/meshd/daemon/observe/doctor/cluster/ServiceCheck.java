@@ -14,11 +14,13 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,8 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
 
   /** Of one service, that wait for their data. */
   private static final int NAMED_SLOTS = 5;
+
+  private static final int SHORT_ID = 12;
 
   @Override
   public void run(Notes notes) throws InterruptedException {
@@ -171,8 +175,15 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     }
   }
 
-  /** Names the constraints if they leave no node. */
+  /** Names a container that stays stopped, or the constraints if they leave no node. */
   private static String remedy(ServiceCondition condition, ClusterState state) {
+    TaskRecord stopped = condition.stopped();
+    if (stopped != null) {
+      return "it stays stopped until you run `docker start %s` on %s, or deploy its project again"
+          .formatted(
+              StringUtils.left(stopped.status().containerId(), SHORT_ID),
+              state.hostname(stopped.nodeId()));
+    }
     List<String> all = Constraint.of(condition.service().spec().taskTemplate());
     Predicate<List<String>> unmet =
         some ->

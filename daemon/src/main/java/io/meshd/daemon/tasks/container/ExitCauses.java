@@ -1,0 +1,121 @@
+package io.meshd.daemon.tasks.container;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Tells why one task's container has exited. The Engine's API does not say that, so it follows from
+ * its {@code kill} events. Those that meshd has missed, or not yet read, are among the last events
+ * that the Engine keeps in memory. Thread-safe.
+ *
+ * <p>dockerd sends the same events for its shutdown, but closes its API first. So if the Engine was
+ * away since the container last ran, it has stopped the container, unless it has live-restore.
+ */
+final class ExitCauses {
+  private static final int KILL = 9;
+  private static final int FIRST_REAL_TIME = 34;
+  private static final int LAST_REAL_TIME = 64;
+
+  /** From 1 on; signal(7). */
+  private static final List<String> SIGNALS =
+      List.of(
+          ("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT"
+                  + " STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS")
+              .split(" "));
+
+  enum Cause {
+    /** The process has exited by itself, or was killed without the Engine. */
+    PROCESS,
+    /** {@code docker stop}, {@code kill} or {@code restart}. */
+    USER,
+    /** The Engine has stopped, or the machine. */
+    ENGINE
+  }
+
+  private final EngineCalls calls;
+
+  /** When the Engine last sent each signal, by its number. */
+  private final Map<Integer, Instant> signals = new ConcurrentHashMap<>();
+
+  ExitCauses(EngineCalls calls) {
+    this.calls = calls;
+  }
+
+  /** Takes a {@code kill} event of the container. */
+  void onSignal(JsonNode event) {
+    signals.merge(
+        event.at("/Actor/Attributes/signal").asInt(),
+        time(event),
+        (old, next) -> old.isAfter(next) ? old : next);
+  }
+
+  /**
+   * @param watched whether this daemon has seen the run
+   * @param engineWasAway whether it has lost the Engine's events since it last saw it
+   */
+  Cause of(ContainerState container, boolean watched, boolean engineWasAway) throws IOException {
+    try {
+      List<JsonNode> kept = EngineStop.keptEvents(calls.engine());
+      List<JsonNode> own =
+          kept.stream()
+              .filter(event -> event.at("/Actor/ID").asText().equals(container.id()))
+              .toList();
+      own.stream().filter(event -> is(event, "kill")).forEach(this::onSignal);
+      boolean restarted =
+          watched
+              ? engineWasAway && own.stream().noneMatch(event -> is(event, "start"))
+              : kept.size() < EngineStop.KEPT_EVENTS && own.isEmpty();
+      if (restarted && !EngineStop.hasLiveRestore(calls)) {
+        return Cause.ENGINE;
+      }
+    } catch (RefusedException | ApiException _) { // an authorization plugin may forbid these calls
+      if (watched && engineWasAway) {
+        return Cause.ENGINE;
+      }
+    }
+    return wasStopped(container) ? Cause.USER : Cause.PROCESS;
+  }
+
+  /**
+   * The Engine's rule for suspending a restart policy (moby, daemon/kill.go): SIGKILL, the stop
+   * signal, or any signal for a container that names none.
+   */
+  private boolean wasStopped(ContainerState container) {
+    return signals.entrySet().stream()
+        .filter(sent -> !sent.getValue().isBefore(container.startedAt()))
+        .map(Map.Entry::getKey)
+        .anyMatch(
+            signal ->
+                signal == KILL
+                    || container.stopSignal().isEmpty()
+                    || isNamed(signal, container.stopSignal()));
+  }
+
+  /** {@code name}: a number, or a name with or without SIG, in upper or lower case. */
+  static boolean isNamed(int signal, String name) {
+    String bare = name.toUpperCase(Locale.ROOT).replaceFirst("^SIG", "");
+    return signal == SIGNALS.indexOf(bare) + 1
+        || bare.equals(Integer.toString(signal))
+        || bare.equals("RTMIN" + offset(signal - FIRST_REAL_TIME))
+        || bare.equals("RTMAX" + offset(signal - LAST_REAL_TIME));
+  }
+
+  private static String offset(int distance) {
+    return distance == 0 ? "" : "%+d".formatted(distance);
+  }
+
+  private static boolean is(JsonNode event, String action) {
+    return event.path("Action").asText().equals(action);
+  }
+
+  private static Instant time(JsonNode event) {
+    return Instant.EPOCH.plusNanos(event.path("timeNano").asLong());
+  }
+}

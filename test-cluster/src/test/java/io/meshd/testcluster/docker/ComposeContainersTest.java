@@ -1,0 +1,238 @@
+package io.meshd.testcluster.docker;
+
+import static io.meshd.testcluster.docker.ProjectDirectory.assertSays;
+import static io.meshd.testcluster.harness.CommandWait.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
+import io.meshd.testcluster.harness.Scenario;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What meshd itself does and reports while a plain service keeps its container: secrets, logs,
+ * {@code service ps} and doctor. {@link ComposeOracleTest} compares the rest with Compose.
+ */
+@Scenario
+class ComposeContainersTest {
+  private static final String PROJECT =
+      """
+      x-common: &common
+        image: busybox
+        init: true
+        secrets: [word]
+      services:
+        web:
+          <<: *common
+          container_name: web
+          restart: always
+          stop_signal: SIGTERM
+          ports: ["8080:80"]
+          command: [sh, -c, 'trap "" HUP; echo run >>/runs; echo run $$(wc -l </runs); cp /runs /tmp/index.html; exec httpd -f -h /tmp']
+        plain:
+          <<: *common
+          container_name: plain
+          command: sleep 100000
+        once:
+          <<: *common
+          container_name: once
+          command: [sh, -c, 'test -s /run/secrets/word && echo done']
+      secrets: {word: {environment: WORD}}
+      """;
+
+  private static final String SECRET = "kept-off-the-disk";
+
+  private final Cluster cluster =
+      Cluster.up(ComposeContainersTest.class, "--docker", "--nodes", "1");
+  private final ProjectDirectory project = ProjectDirectory.create(cluster, "shop");
+  private String identity = "";
+  private int runs = 1;
+
+  @AfterAll
+  void down() {
+    cluster.close();
+  }
+
+  /** The tasks, the containers and the server's addresses. */
+  private String identity() {
+    return project.sh(
+        """
+        meshctl stack ps -q shop | sort; docker inspect -f {{.Id}} web plain once
+        docker exec web hostname -i
+        """);
+  }
+
+  private void awaitNextRun() {
+    runs++;
+    cluster.sh("client", "ip neigh flush all"); // a rebooted node has another MAC address
+    await()
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    runs, cluster.sh("client", "curl -fsm2 10.99.0.1:8080").lines().count()));
+    assertEquals(SECRET, project.sh("docker exec web cat /run/secrets/word"));
+    assertEquals(identity, identity());
+  }
+
+  private boolean isOnDisk(String text) {
+    String disk = cluster.state().resolve("n1").toString();
+    return Cluster.runToEnd(new ProcessBuilder("grep", "-rqsD", "skip", text, disk)).ok();
+  }
+
+  private void awaitSays(String script, int exitCode, String... texts) {
+    await().untilAsserted(() -> assertSays(project.run("n1", script), exitCode, texts));
+  }
+
+  private void awaitOneShotRuns(int count) {
+    await().untilAsserted(() -> assertEquals("" + count, project.sh("docker logs once | wc -l")));
+    awaitSays("meshctl service ps shop_once", 0, "Complete");
+  }
+
+  @Test
+  @Order(1)
+  void crashedContainerStartsAgainAndItsLogIsFollowed() throws Exception {
+    project.write("compose.yaml", PROJECT);
+    project.write(".env", "WORD=" + SECRET);
+    project.deploy("n1", "").orFail();
+    identity = identity();
+    Path log = project.path().resolve("followed");
+    Process follower =
+        cluster.background(log, "n1", "meshctl", "service", "logs", "-f", "--raw", "shop_web");
+    try {
+      await().until(() -> Files.readAllLines(log), List.of("run 1")::equals);
+      // A reload does not count as a stop.
+      project.sh("docker kill -s HUP web");
+      for (int crash = 0; crash < 2; crash++) {
+        project.sh("kill -9 $(docker inspect -f {{.State.Pid}} web)");
+        awaitNextRun();
+      }
+      await().until(() -> Files.readAllLines(log), List.of("run 1", "run 2", "run 3")::equals);
+    } finally {
+      follower.destroy();
+    }
+    awaitSays("meshctl service ps --no-trunc shop_web", 0, "restarted 2 times", "exit (137)");
+    assertEquals("no", project.sh("docker inspect -f {{.HostConfig.RestartPolicy.Name}} web"));
+  }
+
+  @Test
+  @Order(2)
+  void stoppedContainerWaitsForDockerStartOrADeploy() {
+    project.sh("docker stop web");
+    awaitSays("meshctl doctor", 1, "stopped by docker stop", "stays stopped until", "docker start");
+    cluster.stop("n1");
+    cluster.start("n1");
+    awaitSays("meshctl service scale shop_web=1", 1, "stays stopped");
+    project.sh("docker start web");
+    awaitNextRun();
+    project.sh("docker restart web");
+    awaitNextRun();
+
+    project.sh("docker start once");
+    awaitOneShotRuns(2);
+    project.sh("docker kill web");
+    awaitSays("meshctl service ps shop_web", 0, "stopped by docker");
+    project.deploy("n1", "").orFail();
+    awaitNextRun();
+    awaitOneShotRuns(3);
+  }
+
+  @Test
+  @Order(3)
+  void rebootStartsWhatRanAndRestoresTheSecretsOfTheRest() {
+    cluster.cutPower("n1");
+    assertEquals(List.of(true, false), List.of(isOnDisk("shop_web"), isOnDisk(SECRET)));
+    cluster.start("n1");
+    awaitNextRun();
+    awaitSays("docker exec plain cat /run/secrets/word", 0, SECRET);
+    awaitOneShotRuns(3);
+    await().untilAsserted(() -> project.sh("docker start once"));
+    awaitOneShotRuns(4);
+  }
+
+  @Test
+  @Order(4)
+  @LongTier
+  void restartOfDockerdStartsWhatRanAndNothingElse() {
+    project.sh("docker stop plain");
+    awaitSays("meshctl service ps shop_plain", 0, "stopped by docker");
+    cluster.script("stop", "--docker", "n1").orFail();
+    awaitSays("meshctl service ls --filter name=shop_web", 0, "0/1");
+    cluster.script("start", "--docker", "n1").orFail();
+    awaitNextRun();
+    assertEquals("web", project.sh("docker ps --format {{.Names}}"));
+    project.sh("docker start plain");
+  }
+
+  @Test
+  @Order(5)
+  @LongTier
+  void exitsWhileMeshdIsStoppedKeepTheirCause() {
+    cluster.stop("n1");
+    project.sh(
+        "kill -9 " + cluster.engine("n1", "inspect", "-f", "{{.State.Pid}}", "web").orFail());
+    cluster.engine("n1", "stop", "plain").orFail();
+    cluster.start("n1");
+    awaitNextRun();
+    awaitSays("meshctl service ps shop_plain", 0, "stopped by docker");
+    project.sh("docker start plain");
+  }
+
+  @Test
+  @Order(6)
+  @LongTier
+  void shutdownOfTheMachineCountsAsNoStop() {
+    project.sh("meshd --stop-tasks");
+    awaitSays("meshctl service ps --no-trunc shop_web", 0, "stopped by the node's shutdown");
+    assertEquals("", project.sh("docker ps -q"));
+    cluster.cutPower("n1");
+    cluster.start("n1");
+    awaitNextRun();
+    awaitSays("docker exec plain cat /run/secrets/word", 0, SECRET);
+  }
+
+  @Test
+  @Order(7)
+  @LongTier
+  void exitBesideAStoppedEngineWithLiveRestoreFollowsThePolicy() {
+    project.sh(
+        "mkdir -p /etc/docker; echo '{\"live-restore\": true}' >/etc/docker/daemon.json; kill -HUP $(cat /run/docker.pid)");
+    awaitSays("docker info -f {{.LiveRestoreEnabled}}", 0, "true");
+    String pids = project.sh("docker inspect -f {{.State.Pid}} web plain | xargs");
+    cluster.script("stop", "--docker", "n1").orFail();
+    project.sh("kill -9 " + pids);
+    cluster.script("start", "--docker", "n1").orFail();
+    awaitNextRun();
+    awaitSays("meshctl service ps shop_plain", 0, "Failed", "non-zero exit");
+  }
+
+  @Test
+  @Order(8)
+  void removedContainerComesBackOnlyWithADeploy() {
+    project.sh("docker rm -f web once");
+    awaitSays("meshctl doctor", 1, "No such container: shop_web");
+    assertEquals("1", project.sh("meshctl service ps -q shop_web | wc -l"));
+    project.deploy("n1", "-d").orFail();
+    awaitSays("docker exec web cat /run/secrets/word", 0, SECRET);
+    awaitOneShotRuns(1);
+  }
+
+  @Test
+  @Order(9)
+  void crashLoopIsReportedAndItsStackCanBeRemoved() {
+    project.write(
+        "loop.yaml", "services: {app: {image: busybox, restart: always, command: 'false'}}");
+    assertSays(
+        project.run("n1", "meshctl stack deploy --compose --timeout 7s -c loop.yaml loop"),
+        1,
+        "non-zero exit (1)");
+    awaitSays("meshctl doctor", 1, "service loop_app: tasks keep failing");
+    assertEquals("1", project.sh("docker ps -aqf name=loop_app | wc -l"));
+    project.sh("meshctl stack rm loop");
+    await().untilAsserted(() -> assertEquals("", project.sh("docker ps -aqf name=loop_app")));
+  }
+}
