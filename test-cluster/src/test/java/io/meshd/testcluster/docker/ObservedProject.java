@@ -4,7 +4,9 @@ import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A Compose project on n1 whose containers tell what they see, and what has changed since {@link
@@ -13,6 +15,9 @@ import java.util.TreeMap;
  */
 final class ObservedProject {
   static final List<String> SERVICES = List.of("db", "app");
+
+  /** The application's image, which all copies share. Its registry runs only for a pull. */
+  static final String APP_IMAGE = "127.0.0.1:5000/app";
 
   private static final String FILE =
       """
@@ -41,7 +46,7 @@ final class ObservedProject {
           healthcheck: {test: test -e /data/imported, interval: 1s, retries: 3}
         app:
           <<: *common
-          image: busybox
+          image: 127.0.0.1:5000/app
           restart: unless-stopped
           labels: {app-of: "${NAME}"}
           environment: {ROLE: app, SETTING: "${SETTING}"}
@@ -57,7 +62,7 @@ final class ObservedProject {
       """
       echo process=$(cat /dev/shm/process); echo hostname=$(hostname)
       echo version=$VERSION; echo setting=$SETTING; echo imports=$(cat /data/imports 2>/dev/null)
-      echo peers=$(for peer in db app $2; do timeout 3 wget -qO- http://$peer/; done)
+      echo peers=$(for peer in db app $2; do timeout 2 wget -qO- http://$peer/ & done | sort)
       for place in %s; do
         [ ! -d $place ] || { [ -e $place/$1 ] && echo $place=kept || echo $place=lost; }
       done
@@ -70,7 +75,8 @@ final class ObservedProject {
   private final ProjectDirectory directory;
   private final Map<String, String> marked = new TreeMap<>();
   private final Map<String, String> identities = new TreeMap<>();
-  private int marks;
+  private final Map<String, Integer> marks = new TreeMap<>();
+  private final Set<String> running = new TreeSet<>();
 
   ObservedProject(Cluster cluster, String name, int port) {
     this.cluster = cluster;
@@ -98,6 +104,12 @@ final class ObservedProject {
   void build(int version) {
     directory.write("image/Dockerfile", "FROM busybox\nVOLUME /data\nENV VERSION=" + version);
     compose("build").orFail();
+    directory.sh("docker tag %1$s-db %1$s-db:v%2$d".formatted(name, version));
+  }
+
+  /** Gives the database's tag to an earlier build. */
+  void tag(int version) {
+    directory.sh("docker tag %1$s-db:v%2$d %1$s-db".formatted(name, version));
   }
 
   void letImportFinish() {
@@ -105,50 +117,74 @@ final class ObservedProject {
   }
 
   /** The command itself may be killed with the container. */
-  void crashDatabase() {
+  void crash(String service) {
     var _ =
-        cluster.engine("n1", "exec", container("db"), "sh", "-c", "kill -9 $(cat /dev/shm/pid)");
+        cluster.engine("n1", "exec", container(service), "sh", "-c", "kill -9 $(cat /dev/shm/pid)");
+  }
+
+  /** Runs a command of the Engine, such as {@code stop}, on a service's container. */
+  void docker(String command, String service) {
+    cluster.engine("n1", command, container(service)).orFail();
   }
 
   /** The database is found by its {@code container_name}, as a backup script finds it. */
   private String container(String service) {
     return service.equals("db")
         ? name + "-database"
-        : cluster.engine("n1", "ps", "-qf", "label=app-of=" + name).orFail().strip();
+        : cluster.engine("n1", "ps", "-lqf", "label=app-of=" + name).orFail().strip();
   }
 
-  /** Writes a file to every place, and remembers the last observed processes and hostnames. */
+  /**
+   * Writes a file to every place of the services that ran at the last observation, and remembers
+   * their processes and hostnames.
+   */
   void mark() {
-    marks++;
     marked.putAll(identities);
-    String script =
-        "for place in %s; do [ ! -d $place ] || touch $place/%d; done".formatted(PLACES, marks);
-    for (String service : SERVICES) {
+    for (String service : running) {
+      String script =
+          "for place in %s; do [ ! -d $place ] || touch $place/%d; done"
+              .formatted(PLACES, marks.merge(service, 1, Integer::sum));
       cluster.engine("n1", "exec", container(service), "sh", "-c", script).orFail();
     }
   }
 
-  /** Fails while a service has no running container on n1. */
+  /** Fails while a service has no container on n1. */
   Map<String, String> observe() {
     Map<String, String> facts = new TreeMap<>();
+    running.clear();
     for (String service : SERVICES) {
       String container = container(service);
-      cluster
-          .engine("n1", "exec", container, "sh", "-c", SEE, "see", "" + marks, container("db"))
-          .orFail()
-          .lines()
-          .map(line -> line.split("=", 2))
-          .forEach(fact -> facts.put(service + " " + fact[0], fact[1]));
-      facts.put(
-          service + " health",
-          cluster.engine("n1", "inspect", "-f", "{{.State.Health.Status}}", container).orFail());
-      for (String key : List.of(service + " process", service + " hostname")) {
-        String value = facts.getOrDefault(key, "");
-        identities.put(key, value);
-        facts.put(key, value.equals(marked.get(key)) ? "same" : "new");
+      String[] state =
+          cluster
+              .engine(
+                  "n1", "inspect", "-f", "{{.State.Status}} {{.State.Health.Status}}", container)
+              .orFail()
+              .split(" ", 2);
+      facts.put(service + " state", state[0]);
+      if (state[0].equals("running")) {
+        running.add(service);
+        facts.put(service + " health", state[1]);
+        observe(service, container, facts);
       }
     }
-    facts.put("port", cluster.page("n1", port).strip());
+    if (running.contains("app")) {
+      facts.put("port", cluster.page("n1", port).strip());
+    }
     return facts;
+  }
+
+  private void observe(String service, String container, Map<String, String> facts) {
+    String mark = "" + marks.getOrDefault(service, 0);
+    cluster
+        .engine("n1", "exec", container, "sh", "-c", SEE, "see", mark, container("db"))
+        .orFail()
+        .lines()
+        .map(line -> line.split("=", 2))
+        .forEach(fact -> facts.put(service + " " + fact[0], fact[1]));
+    for (String key : List.of(service + " process", service + " hostname")) {
+      String value = facts.getOrDefault(key, "");
+      identities.put(key, value);
+      facts.put(key, value.equals(marked.get(key)) ? "same" : "new");
+    }
   }
 }
