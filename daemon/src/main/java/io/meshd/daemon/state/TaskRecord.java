@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.ApiEnum;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
 import io.meshd.api.TaskExits;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param genericResources what the task got of its node, by kind, see {@link GenericResources};
  *     null for nothing
  * @param lastAccess policy and routes of the task's removed service, which hold until the task
- *     ends; null while the service exists
+ *     ends, or the policy of a one-off task; null for any other task
  * @param overlayPorts published ports, such as 8080/tcp, that connect from the overlay until the
  *     node reports its routes for {@link IngressSource}; null for none
  */
@@ -357,6 +358,11 @@ public record TaskRecord(
     return serviceName
         + "."
         + (slot > 0 ? Long.toString(slot) : node == null ? nodeId : node.hostname());
+  }
+
+  /** Whether it is a task of {@code service run}, which has only the name of its service. */
+  public boolean oneOff() {
+    return OneOffs.is(serviceId);
   }
 
   /** Whether both tasks are the same replica of a service, or of a global one on the same node. */
