@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import com.google.common.math.LongMath;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.host.link.NodeNamespace;
@@ -57,6 +58,9 @@ final class CreateRequest {
     put(body, "WorkingDir", spec.dir());
     put(body, "Tty", spec.tty());
     put(body, "OpenStdin", spec.openStdin());
+    if (OneOffs.is(task.serviceId())) {
+      body.put("StdinOnce", true); // its input ends with that of its client
+    }
     put(body, "StopSignal", spec.stopSignal());
     // For docker stop and the Engine's shutdown. The Engine counts in seconds.
     body.put("StopTimeout", Math.ceilDiv(task.stopGraceNanos(), 1_000_000_000L));
@@ -92,7 +96,8 @@ final class CreateRequest {
     Services.NetworkAttachmentConfig attachment = attachment(networkId);
     Map<String, Object> endpoint = new LinkedHashMap<>();
     put(endpoint, "DriverOpts", attachment.driverOpts());
-    if (container.networks().stream().noneMatch(DesiredContainer.Network::named)) {
+    if (container.networks().stream().noneMatch(DesiredContainer.Network::named)
+        && !OneOffs.is(task.serviceId())) {
       List<String> aliases = new ArrayList<>(List.of(task.serviceName()));
       aliases.addAll(Objects.requireNonNullElse(attachment.aliases(), List.of()));
       endpoint.put("Aliases", aliases);
@@ -129,6 +134,10 @@ final class CreateRequest {
     put(host, "CapDrop", droppedCapabilities());
     put(host, "Ulimits", spec.ulimits());
     put(host, "SecurityOpt", securityOptions(spec.privileges()));
+    String console = container.labels().getOrDefault(OneOffs.CONSOLE_SIZE, "");
+    if (console.matches("\\d{1,5},\\d{1,5}")) {
+      host.put("ConsoleSize", Stream.of(console.split(",", 2)).map(Integer::valueOf).toList());
+    }
     logging(host);
     resources(host);
     return host;

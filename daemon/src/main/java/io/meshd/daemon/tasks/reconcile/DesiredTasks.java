@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Services;
 import io.meshd.api.Services.ContainerSpec;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.state.Attachment;
@@ -156,8 +157,12 @@ final class DesiredTasks {
     return values instanceof List<?> list ? list.stream().map(String::valueOf).toList() : List.of();
   }
 
-  /** Why this node cannot run this kind of task, or null. */
+  /** Why this node cannot run a task that is new to it, or null. */
   static @Nullable String refusal(TaskRecord task) {
+    // It is started only after its node has prepared it. A restored backup may bring it back.
+    if (task.oneOff() && task.desiredState() != TaskState.READY) {
+      return "this one-off task may have run already, and is not repeated";
+    }
     String runtime = task.spec().runtime();
     return DesiredContainers.wanted(task) || Services.TaskSpec.PROCESS.equals(runtime)
         ? null
