@@ -2,6 +2,7 @@ package io.meshd.cli.node;
 
 import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -179,7 +180,11 @@ public final class NodeDrain extends CliCommand {
   private Shown describe(Tasks.Task task) {
     String name = name(task);
     if (task.jobIteration() != null && task.desires(TaskState.COMPLETE)) {
-      return new Shown(name, "waiting for the job to finish");
+      return new Shown(
+          name,
+          OneOffs.is(task.serviceId())
+              ? "waiting for the command to finish"
+              : "waiting for the job to finish");
     }
     if (task.desires(TaskState.RUNNING)) {
       return new Shown(name, "running until it is replaced" + troubleOfReplacement(task));
