@@ -50,6 +50,7 @@ import io.meshd.cli.service.ServicePublish;
 import io.meshd.cli.service.ServiceRebalance;
 import io.meshd.cli.service.ServiceRemove;
 import io.meshd.cli.service.ServiceRollback;
+import io.meshd.cli.service.ServiceRun;
 import io.meshd.cli.service.ServiceScale;
 import io.meshd.cli.service.ServiceStats;
 import io.meshd.cli.service.ServiceUnpublish;
@@ -132,6 +133,7 @@ final class CommandTree {
       case "service publish" -> new ServicePublish();
       case "service rm" -> new ServiceRemove();
       case "service rollback" -> new ServiceRollback();
+      case "service run" -> new ServiceRun();
       case "service move" -> new ServiceMove();
       case "service rebalance" -> new ServiceRebalance();
       case "service scale" -> new ServiceScale();
@@ -250,7 +252,7 @@ final class CommandTree {
           case "node" -> "demote drain inspect ls promote ps rm update";
           case "network" -> "connect create disconnect inspect ls prune rm update";
           case "service" ->
-              "access create inspect logs ls move ps publish rebalance rm rollback scale stats unpublish update";
+              "access create inspect logs ls move ps publish rebalance rm rollback run scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
           case "stack" -> "deploy ls ps rm rollback services";
           case "container" -> "exec ls";

@@ -22,6 +22,11 @@ public record Session(
     boolean terminal,
     WaitClock clock,
     DockerClient docker) {
+  /** This session with all its messages on standard error. */
+  public Session onStandardError() {
+    return new Session(api, in, err, err, false, clock, docker);
+  }
+
   /** Reads a line of what the user types, without spaces around it; empty at the end of input. */
   public String readLine() {
     try {

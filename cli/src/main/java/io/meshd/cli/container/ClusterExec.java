@@ -20,24 +20,35 @@ import java.io.PrintStream;
 import java.util.List;
 
 /** Runs a command in a task that this node does not have under that name. */
-record ClusterExec(Session session, boolean tty, boolean interactive) {
+public record ClusterExec(Session session, boolean tty, boolean interactive) {
   /** {@code local}: this node's own error, which stands unless the cluster knows the name. */
   int run(String name, Mesh.ExecCreateRequest request, ApiFailure local) {
     try (UnixHttp.Answer answer = open(name, request, local)) {
-      ExecFrames toNode = new ExecFrames(answer.wire().out());
-      try (SignalHandler _ =
-              tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(toNode)) : null;
-          TerminalMode _ = tty && interactive ? TerminalMode.raw() : null) {
-        if (tty) {
-          resize(toNode); // Engines before 23 ignore the size in the request
-        }
-        if (interactive) {
-          Thread.ofPlatform().daemon().name("stdin").start(() -> sendInput(toNode));
-        }
-        return copyOutput(new FrameReader(answer.body()));
-      }
-    } catch (IOException | NumberFormatException _) {
+      return converse(answer);
+    } catch (IOException _) {
       throw new Failure("the connection to the task's node was lost before the command ended");
+    }
+  }
+
+  /**
+   * Passes input and output in {@link ExecFrames}, and returns the exit code.
+   *
+   * @throws IOException if the connection ends before the command
+   */
+  public int converse(UnixHttp.Answer answer) throws IOException {
+    ExecFrames toNode = new ExecFrames(answer.wire().out());
+    try (SignalHandler _ =
+            tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(toNode)) : null;
+        TerminalMode _ = tty && interactive ? TerminalMode.raw() : null) {
+      if (tty) {
+        resize(toNode); // Engines before 23 ignore the size in the request
+      }
+      if (interactive) {
+        Thread.ofPlatform().daemon().name("stdin").start(() -> sendInput(toNode));
+      }
+      return copyOutput(new FrameReader(answer.body()));
+    } catch (NumberFormatException e) {
+      throw new IOException(e);
     }
   }
 

@@ -49,7 +49,8 @@ public final class ServicePs extends CliCommand {
       }
     }
     if (filters.size() > flags.filters().size()) {
-      List<Tasks.Task> tasks = api().forDisplay().list(Paths.TASKS, filters, Tasks.Task[].class);
+      List<Tasks.Task> tasks =
+          api().forDisplay().list(Paths.TASKS + "?one-off=true", filters, Tasks.Task[].class);
       NameResolver names = flags.names(api());
       flags.print(out(), tasks, names);
       if (flags.printsPlainTable()) {

@@ -64,8 +64,11 @@ public final class Paths {
 
   public static final String REBALANCE = MESH + "/rebalance";
 
-  /** Followed by the verb of a {@link Moves move}. */
+  /** Followed by the verb of a {@link Moves move}, or by {@code run}. */
   public static final String SLOT = MESH + "/services/{id}/";
+
+  /** Followed by a verb for a task of any node. */
+  public static final String TASK = MESH + "/tasks/{id}/";
 
   /** The root of the paths that a task with {@code io.meshd.socket=discovery} can call. */
   public static final String DISCOVERY = MESH + "/discovery";

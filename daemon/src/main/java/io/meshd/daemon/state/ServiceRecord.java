@@ -63,6 +63,13 @@ public record ServiceRecord(
   private static final Map<List<Services.PortConfig>, Map<Integer, List<Services.PortConfig>>>
       BY_NUMBER = new MapMaker().weakKeys().makeMap();
 
+  /** A service that the state does not have, to ask where its task could run. */
+  public static ServiceRecord unstored(String id, Services.ServiceSpec spec) {
+    return new ServiceRecord(
+        id, 0, "", "", spec, null, 0, 0, List.of(), List.of(), null, null, null, null, null, null,
+        null, null, null, null);
+  }
+
   public String name() {
     return spec.name();
   }

@@ -18,4 +18,9 @@ public record ComposeOptions(
     @Nullable String resolveImage,
     boolean withRegistryAuth,
     boolean convert,
-    boolean prune) {}
+    boolean prune) {
+  ComposeOptions withServices(List<String> others) {
+    return new ComposeOptions(
+        stack, others, files, envFiles, profiles, resolveImage, withRegistryAuth, convert, prune);
+  }
+}

@@ -42,6 +42,10 @@ import org.jspecify.annotations.Nullable;
 public final class ComposePlan implements DeployPlan {
   private final Session session;
   private final ComposeOptions options;
+
+  /** Whether the plan is only for a one-off task of the one service that the options name. */
+  private final boolean oneOff;
+
   private final PrintStream out;
   private final PlanReport report;
   private final ComposeProject project;
@@ -67,8 +71,13 @@ public final class ComposePlan implements DeployPlan {
 
   /** {@code earlier}: a plan of the same deploy, whose project and images this one keeps. */
   private ComposePlan(
-      Session session, ComposeOptions options, PlanReport report, @Nullable ComposePlan earlier) {
+      Session session,
+      ComposeOptions options,
+      boolean oneOff,
+      PlanReport report,
+      @Nullable ComposePlan earlier) {
     this.session = session;
+    this.oneOff = oneOff;
     this.options = options;
     this.out = session.out();
     this.report = report;
@@ -105,13 +114,40 @@ public final class ComposePlan implements DeployPlan {
    * @throws Failure with all settings that cannot be honoured
    */
   public static ComposePlan of(Session session, ComposeOptions options) {
-    return of(session, options, new PlanReport(), null);
+    return of(session, options, false, new PlanReport(), null);
+  }
+
+  /** See {@link ProjectService#prepare}. */
+  static ObjectNode forOneOff(Session session, ComposeOptions options) {
+    ComposePlan plan =
+        of(session, options, true, new PlanReport(), null).withImages(new GoDuration(0));
+    PlannedService service = plan.services.values().iterator().next();
+    for (PlannedService.Dependency dependency : service.dependencies) {
+      PlannedService target = dependency.target();
+      if (!target.mustComplete
+          && (target.deployed.isMissingNode() || !plan.stack.hasLiveTask(target.deployed))) {
+        plan.report.warn(
+            "%s depends on %s, which is not running: `meshctl stack deploy --compose %s %s` starts it"
+                .formatted(service.name, target.name, options.stack(), target.key));
+      }
+    }
+    plan.report.printWarnings(session.err());
+    plan.createNeeded();
+    // Unlike a service's task, this one cannot try another node if its own lacks the image.
+    if (ImageVersion.of(service.spec).local() && !service.isTied() && !service.hasOwnPlacement()) {
+      service.task.withArray("/Placement/Constraints").add("node.id==" + plan.node.id());
+    }
+    return service.spec;
   }
 
   private static ComposePlan of(
-      Session session, ComposeOptions options, PlanReport report, @Nullable ComposePlan earlier) {
+      Session session,
+      ComposeOptions options,
+      boolean oneOff,
+      PlanReport report,
+      @Nullable ComposePlan earlier) {
     try {
-      ComposePlan plan = new ComposePlan(session, options, report, earlier);
+      ComposePlan plan = new ComposePlan(session, options, oneOff, report, earlier);
       plan.translate();
       boolean translated = !report.hasErrors();
       plan.checkData();
@@ -150,7 +186,7 @@ public final class ComposePlan implements DeployPlan {
       }
       report.printWarnings(session.err());
     }
-    return pulls.isEmpty() ? this : of(session, options, report, this);
+    return pulls.isEmpty() ? this : of(session, options, oneOff, report, this);
   }
 
   private void select() {
@@ -159,7 +195,8 @@ public final class ComposePlan implements DeployPlan {
       if (service == null) {
         throw new Failure("the project has no service " + key);
       }
-      service.withDependencies().forEach(one -> services.put(one.key, one));
+      (oneOff ? Set.of(service) : service.withDependencies())
+          .forEach(one -> services.put(one.key, one));
     }
     all.keySet().stream()
         .filter(key -> !services.containsKey(key))
@@ -261,7 +298,7 @@ public final class ComposePlan implements DeployPlan {
             (name, body) ->
                 calls.add(new DryRuns.Call(Paths.NETWORKS + "/create", "network " + name, body)));
     payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
-    for (PlannedService service : inStartOrder()) {
+    for (PlannedService service : oneOff ? List.<PlannedService>of() : inStartOrder()) {
       calls.add(
           new DryRuns.Call(
               service.deployed.isMissingNode()
@@ -332,6 +369,13 @@ public final class ComposePlan implements DeployPlan {
   @Override
   public void prepare() {
     printTiesAndPorts();
+    if (stack.services().isEmpty()) {
+      new PlanText(out).commands(stack.name());
+    }
+    createNeeded();
+  }
+
+  private void createNeeded() {
     tied().forEach(binds::createMissing);
     if (tied().stream().anyMatch(one -> node.id().equals(one.tiedTo) && !one.needs().isEmpty())) {
       node.addLabel();
@@ -340,9 +384,6 @@ public final class ComposePlan implements DeployPlan {
       if (service.kept != null) {
         service.kept.labelNode(service, stack);
       }
-    }
-    if (stack.services().isEmpty()) {
-      new PlanText(out).commands(stack.name());
     }
     networks
         .missing()

@@ -102,7 +102,7 @@ record PlanText(PrintStream out) {
   /** For a new stack, whose user may have come from Compose. */
   void commands(String stack) {
     out.println(
-        "From now on use `meshctl exec %1$s_SERVICE`, `meshctl service logs %1$s_SERVICE` and `meshctl stack rm %1$s`. `docker compose up` and `run` can start second copies on the same data, and `down` stops nothing"
+        "From now on use `meshctl exec %1$s_SERVICE`, `meshctl service run %1$s_SERVICE`, `meshctl service logs %1$s_SERVICE` and `meshctl stack rm %1$s`. `docker compose up` and `run` can start second copies on the same data, and `down` stops nothing"
             .formatted(stack));
   }
 

@@ -65,13 +65,17 @@ final class PlannedService {
   PlannedService(String key, Setting file, ExistingStack stack) {
     this.key = key;
     this.file = file;
-    this.name = stack.name() + "_" + key.replace('.', '-');
+    this.name = name(stack.name(), key);
     this.deployed = stack.services().getOrDefault(name, MissingNode.getInstance());
     spec.put("Name", name);
     file.get("deploy").get("labels").copyTo(spec, "Labels");
     file.get("labels").copyTo(container, "Labels");
     stack.label(spec);
     stack.label(container);
+  }
+
+  static String name(String stack, String key) {
+    return stack + "_" + key.replace('.', '-');
   }
 
   ObjectNode labels() {

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.Tasks;
@@ -57,7 +58,14 @@ public final class ProjectRemoval {
    */
   public void run() {
     TaskStops stops = new TaskStops(session);
-    stops.note(ExistingStack.tasksOf(api, stack));
+    List<Tasks.Task> tasks = ExistingStack.tasksOf(api, stack);
+    stops.note(tasks);
+    // One-off tasks depend on the services, and may be of one that was never deployed.
+    tasks.stream()
+        .map(Tasks.Task::serviceId)
+        .filter(OneOffs::is)
+        .distinct()
+        .forEach(id -> remove("service", id, id));
     stops.await(this::tasksOfRemoved);
     while (!services.isEmpty()) {
       for (String name : unneeded()) {

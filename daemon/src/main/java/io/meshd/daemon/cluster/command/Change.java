@@ -12,6 +12,7 @@ import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -28,7 +29,7 @@ import org.pcollections.PMap;
  * @param kind network, service, node, secret, config, swarm, join-token, unlock-key or endpoint
  * @param name empty where the object has none, or it is unknown
  * @param id empty where it is unknown
- * @param service for which an endpoint is attached; otherwise empty
+ * @param service for which an endpoint is attached or a one-off task created; otherwise empty
  */
 public record Change(String verb, String kind, String name, String id, String service) {
   public Change(String verb, String kind, String name, String id) {
@@ -83,8 +84,9 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());
       case Command.RemoveService c -> service("remove", before, c.service());
       case Command.CreateTasks c -> service("create-tasks", before, c.serviceId());
+      case Command.CreateOneOff c -> new Change("create", "task", "", c.id(), c.spec().name());
       case Command.AssignTasks _ -> new Change("assign", "tasks", "", "");
-      case Command.SetDesiredState _ -> new Change("update", "tasks", "", "");
+      case Command.SetDesiredState c -> desiredState(before, c);
       case Command.ReportTasks _ -> new Change("report", "tasks", "", "");
       case Command.RemoveTasks _ -> new Change("remove", "tasks", "", "");
       case Command.AttachEndpoint c ->
@@ -105,6 +107,18 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.DetachEndpoint c ->
           named("detach", "endpoint", before.endpoints(), EndpointRecord::name, c.endpoint());
     };
+  }
+
+  /** Names the one-off tasks that a user starts or removes. */
+  private static Change desiredState(ClusterState state, Command.SetDesiredState command) {
+    TaskRecord task =
+        command.taskIds().isEmpty() ? null : state.tasks().get(command.taskIds().getFirst());
+    if (task == null || !task.oneOff()) {
+      return new Change("update", "tasks", "", "");
+    }
+    return command.desiredState().terminal()
+        ? new Change("remove", "service", task.serviceId(), "")
+        : new Change("start", "task", task.name(), task.id());
   }
 
   private static Change node(String verb, ClusterState state, String reference) {

@@ -45,6 +45,9 @@ public record SettingChanges(String changed, String removed, String image) {
     if (command instanceof Command.UpdateService update && service != null) {
       return between(service.spec(), update.spec());
     }
+    if (command instanceof Command.CreateOneOff create) {
+      return new SettingChanges("", "", image(create.spec()));
+    }
     NetworkRecord network = before.networks().get(id);
     if (command instanceof Command.SetDefaultPolicy set
         && network != null

@@ -145,7 +145,11 @@ final class Decisions {
     Plan plan = new Plan(id, service, now, ids, delayed);
     if (service == null) {
       for (TaskRecord task : tasks) {
-        plan.end(task, TaskState.REMOVE);
+        if (task.oneOff()) {
+          OneOffRemoval.decide(state, task, plan);
+        } else {
+          plan.end(task, TaskState.REMOVE);
+        }
       }
     } else if (!plan.delays(Step.DECIDE)) {
       try {

@@ -185,6 +185,8 @@ public final class Orchestrator {
             .forEach(id -> problems.succeeded(id, batch.step()));
         if (batch.command() instanceof Command.SetVolumeHomes homes) {
           VolumeHomes.log(homes, proposer.state());
+        } else if (batch.command() instanceof Command.SetDesiredState ends) {
+          OneOffRemoval.log(ends, proposer.state());
         }
         continue;
       }

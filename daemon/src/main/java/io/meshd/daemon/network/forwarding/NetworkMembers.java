@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.forwarding;
 
+import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AllowRule;
 import io.meshd.daemon.state.AllowRule.Kind;
@@ -36,7 +37,7 @@ final class NetworkMembers {
   static final class Member {
     final Kind kind;
     final String name;
-    final @Nullable ServiceAccess access;
+    @Nullable ServiceAccess access;
 
     /** Of its tasks and endpoints, in order. */
     final List<Ipv4Address> addresses = new ArrayList<>();
@@ -75,6 +76,9 @@ final class NetworkMembers {
               service != null
                   ? add(service)
                   : add(task.serviceId(), Kind.SERVICE, task.serviceName(), task.lastAccess());
+          if (member.access == null && task.oneOff()) {
+            member.access = task.lastAccess(); // one that is known only by gossip has none
+          }
           // A task that is ending leaves its address to a new owner.
           owners.merge(
               Ipv4Address.parse(at.address()), member, (old, now) -> task.reachable() ? now : old);
@@ -90,7 +94,9 @@ final class NetworkMembers {
     Map<String, Member> labels = new HashMap<>();
     byKey.forEach(
         (key, member) -> {
-          if (labels.putIfAbsent(member.label, member) != null) {
+          if (OneOffs.is(key)) {
+            member.label = key; // the service's counters keep their name
+          } else if (labels.putIfAbsent(member.label, member) != null) {
             member.label += "." + key;
           }
         });

@@ -42,7 +42,8 @@ final class RecentEvents {
         "task",
         status.state().word(),
         task.id(),
-        task.serviceName() + (task.slot() > 0 ? "." + task.slot() : ""),
+        (task.oneOff() ? task.serviceId() : task.serviceName())
+            + (task.slot() > 0 ? "." + task.slot() : ""),
         node == null ? null : node.hostname(),
         Objects.requireNonNullElse(status.err(), ""));
   }

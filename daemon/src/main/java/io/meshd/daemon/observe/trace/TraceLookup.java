@@ -80,7 +80,7 @@ public final class TraceLookup {
     }
     Optional<TaskRecord> ofService =
         state.tasks().values().stream()
-            .filter(task -> task.serviceName().equals(text) && task.running())
+            .filter(task -> task.serviceName().equals(text) && task.running() && !task.oneOff())
             .min(Comparator.comparing(TaskRecord::name));
     if (ofService.isPresent()) {
       return workload(ofService.get());

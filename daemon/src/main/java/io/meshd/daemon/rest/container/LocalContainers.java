@@ -164,10 +164,7 @@ public final class LocalContainers {
     String container =
         control.state().tasks().values().stream()
             .filter(task -> task.nodeId().equals(here) && task.status().containerId() != null)
-            .filter(
-                task ->
-                    hasId(task.id(), reference)
-                        || (task.serviceName() + "." + task.slot()).equals(reference))
+            .filter(task -> hasId(task.id(), reference) || isSlot(task, reference))
             .max(
                 Comparator.comparing((TaskRecord task) -> task.reachable())
                     .thenComparing(TaskRecord::createdAt))
@@ -240,7 +237,11 @@ public final class LocalContainers {
         && !reference.isEmpty()
         && (task.id().startsWith(reference)
             || task.name().equals(reference)
-            || (task.serviceName() + "." + task.slot()).equals(reference));
+            || isSlot(task, reference));
+  }
+
+  private static boolean isSlot(TaskRecord task, String reference) {
+    return !task.oneOff() && (task.serviceName() + "." + task.slot()).equals(reference);
   }
 
   private static ApiException runsOn(TaskRecord task, @Nullable NodeRecord node, String reference) {

@@ -44,7 +44,7 @@ final class RelayedExec {
     this.request = request;
     tty = Boolean.TRUE.equals(request.tty());
     try (UnixHttp.Answer created =
-        call("POST", Paths.CONTAINERS + "/" + container + "/exec", request, false)) {
+        call(api, "POST", Paths.CONTAINERS + "/" + container + "/exec", request, false)) {
       path = Paths.EXEC + "/" + Json.MAPPER.readValue(created.body(), Mesh.IdResponse.class).id();
     }
   }
@@ -59,6 +59,7 @@ final class RelayedExec {
     timers.add("exec-heartbeat", () -> beat(out), _ -> {});
     try (UnixHttp.Answer command =
         call(
+            api,
             "POST",
             path + "/start",
             new Mesh.ExecStartRequest(!attached, tty, request.consoleSize()),
@@ -66,28 +67,26 @@ final class RelayedExec {
       if (attached) {
         timers.add("exec-check", () -> check(withdrawal, command), _ -> {});
         input.add("exec-in", () -> copyInput(new FrameReader(client.in()), command), _ -> {});
-        copyOutput(command.body(), out);
+        copyOutput(command.body(), tty, out);
       }
       out.write(ExecFrames.EXIT, attached ? exitCode() : "0");
     } catch (IOException | ApiException e) {
-      fail(out, e);
+      fail(out, Objects.requireNonNullElse(withdrawn, String.valueOf(e.getMessage())));
     } finally {
       timers.stop();
     }
     input.await(); // closing with unread input would discard the last output
   }
 
-  private void fail(ExecFrames out, Exception cause) {
+  static void fail(ExecFrames out, String why) {
     try {
-      out.write(
-          ExecFrames.ERROR,
-          Objects.requireNonNullElse(withdrawn, String.valueOf(cause.getMessage())));
+      out.write(ExecFrames.ERROR, why);
     } catch (IOException _) {
       // The client has gone.
     }
   }
 
-  private static void beat(ExecFrames out) throws IOException, InterruptedException {
+  static void beat(ExecFrames out) throws IOException, InterruptedException {
     while (true) {
       Thread.sleep(HEARTBEAT);
       out.write(ExecFrames.STDOUT, "");
@@ -110,7 +109,7 @@ final class RelayedExec {
     try (command) {
       for (var frame = frames.next(); frame != null; frame = frames.next()) {
         if (withdrawn == null) {
-          pass(frame, command.wire());
+          pass(frame, api, path, command.wire());
         }
       }
       if (tty) {
@@ -119,10 +118,11 @@ final class RelayedExec {
     }
   }
 
-  private void pass(FrameReader.Frame frame, HttpWire command) {
+  /** {@code path}: of the exec or the container. */
+  static void pass(FrameReader.Frame frame, UnixHttp api, String path, HttpWire command) {
     try {
       if (frame.stream() == ExecFrames.RESIZE && frame.text().matches("h=\\d{1,5}&w=\\d{1,5}")) {
-        call("POST", path + "/resize?" + frame.text(), null, false).close();
+        call(api, "POST", path + "/resize?" + frame.text(), null, false).close();
       } else if (frame.stream() == ExecFrames.INPUT && frame.payload().length == 0) {
         command.outputEnd().close();
       } else if (frame.stream() == ExecFrames.INPUT) {
@@ -133,7 +133,7 @@ final class RelayedExec {
     }
   }
 
-  private void copyOutput(InputStream command, ExecFrames out) throws IOException {
+  static void copyOutput(InputStream command, boolean tty, ExecFrames out) throws IOException {
     if (tty) {
       out.copy(command, ExecFrames.STDOUT);
       return;
@@ -165,12 +165,13 @@ final class RelayedExec {
   }
 
   private Mesh.ExecInspect inspect() throws IOException {
-    try (UnixHttp.Answer answer = call("GET", path + "/json", null, false)) {
+    try (UnixHttp.Answer answer = call(api, "GET", path + "/json", null, false)) {
       return Json.MAPPER.readValue(answer.body(), Mesh.ExecInspect.class);
     }
   }
 
-  private UnixHttp.Answer call(String method, String target, @Nullable Object body, boolean upgrade)
+  static UnixHttp.Answer call(
+      UnixHttp api, String method, String target, @Nullable Object body, boolean upgrade)
       throws IOException {
     UnixHttp.Answer answer =
         api.send(method, target, body == null ? null : Json.bytes(body), upgrade);

@@ -21,11 +21,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 
 /**
- * Takes a user's connection to a task of any node, for {@code exec} and {@code port-forward}. The
- * user's manager finds the task and relays the connection to its node, which checks the caller
- * ({@link TaskPermission}). Both write an audit line.
+ * Takes a user's connection to a task of any node, for {@code exec}, {@code run} and {@code
+ * port-forward}. The user's manager finds the task and relays the connection to its node, which
+ * checks the caller ({@link TaskPermission}). Both write an audit line.
  */
 public final class TaskRelay {
   /** Far longer than the time between a node's heartbeats. */
@@ -46,7 +47,7 @@ public final class TaskRelay {
    */
   record Call(String verb, int since, String alternative) {
     String onManager() {
-      return Paths.MESH + "/tasks/{id}/" + verb;
+      return Paths.TASK + verb;
     }
 
     String onNode() {
@@ -79,10 +80,16 @@ public final class TaskRelay {
 
   /** The manager's part; {@code local} serves the manager's own tasks. */
   void relay(Exchange exchange, Local local) throws IOException, InterruptedException {
+    relay(exchange, Lookup::runningTask, local);
+  }
+
+  /** {@code lookup}: finds the task that the user has named. */
+  void relay(Exchange exchange, BiFunction<ClusterState, String, TaskRecord> lookup, Local local)
+      throws IOException, InterruptedException {
     cluster.requireManager(exchange, ClusterAccess.WORKER);
     cluster.control().catchUp();
     ClusterState state = cluster.control().state();
-    TaskRecord task = Lookup.runningTask(state, exchange.param("id"));
+    TaskRecord task = lookup.apply(state, exchange.param("id"));
     NodeRecord node = state.nodes().get(task.nodeId());
     if (node == null || node.lost()) {
       throw new ApiException(

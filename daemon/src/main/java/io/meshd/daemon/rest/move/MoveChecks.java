@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.move;
 
 import io.meshd.api.Moves;
+import io.meshd.api.OneOffs;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.orchestrate.TargetFit;
 import io.meshd.daemon.http.ApiException;
@@ -9,6 +10,7 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.OneOffSpec;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -43,6 +45,14 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         && slot.tasks().stream()
             .anyMatch(task -> isUnfinished(task) && !task.isOnLostNode(state.nodes()))) {
       throw refusal("the job's task is running; wait until it has ended");
+    }
+    for (TaskRecord task : state.tasks().values()) {
+      if (task.serviceId().equals(OneOffs.serviceId(slot.service().name()))
+          && task.slot() == slot.number()
+          && isUnfinished(task)
+          && !task.isOnLostNode(state.nodes())) {
+        throw refusal("a command of `meshctl service run` uses its data; wait until it has ended");
+      }
     }
     if (target.status() != NodeRecord.NodeState.READY) {
       throw refusal(target.hostname() + " is not ready; see `meshctl node ls`");
@@ -165,7 +175,8 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   void requireUnshared(NodeRecord source, List<String> volumes) {
     ClusterState state = slot.state();
     for (TaskRecord task : state.tasks().values()) {
-      ServiceRecord service = state.services().get(task.serviceId());
+      ServiceRecord service =
+          state.services().get(task.oneOff() ? OneOffSpec.serviceId(task) : task.serviceId());
       NodeRecord node = task.nodeId().equals(source.id()) ? source : target;
       if (service == null
           || slot.has(task)

@@ -46,7 +46,7 @@ final class NetworkServices {
   /** The services by name, or null for none. */
   @Nullable Map<String, ServiceInfo> view() {
     for (TaskRecord task : state.tasks().values()) {
-      if (task.status().state() == TaskState.RUNNING) {
+      if (task.status().state() == TaskState.RUNNING && !task.oneOff()) {
         // A service that only publishes ports here is shown without its tasks.
         if (publishesHere(task.serviceId())) {
           tasks.computeIfAbsent(task.serviceName(), name -> new ArrayList<>());

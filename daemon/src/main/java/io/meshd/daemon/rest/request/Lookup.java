@@ -41,6 +41,7 @@ public final class Lookup {
   public static TaskRecord runningTask(ClusterState state, String reference) {
     List<TaskRecord> named =
         state.tasks().values().stream()
+            .filter(task -> !task.oneOff() || task.name().equals(reference))
             .filter(
                 task ->
                     task.serviceName().equals(reference)

@@ -36,6 +36,7 @@ public final class ServiceApi {
     new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers).addTo(routes);
     new TaskRoutes(cluster).addTo(routes);
     new RebalanceRoutes(cluster, ids).addTo(routes);
+    new OneOffRoutes(cluster, ids).addTo(routes);
     AccessRoutes.register(routes, cluster);
     for (PayloadKind kind : PayloadKind.values()) {
       new PayloadRoutes(cluster, ids, kind).addTo(routes);

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.service;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Ids;
@@ -380,8 +381,12 @@ final class ServiceRoutes {
   }
 
   private void remove(Exchange exchange, Proposer proposer, String reference) {
-    ServiceRecord service = Lookup.service(proposer.state(), reference);
-    ClusterAccess.propose(proposer, new Command.RemoveService(cluster.now(), service.id()));
+    if (OneOffs.is(reference)) {
+      OneOffRoutes.remove(cluster, proposer, reference);
+    } else {
+      ServiceRecord service = Lookup.service(proposer.state(), reference);
+      ClusterAccess.propose(proposer, new Command.RemoveService(cluster.now(), service.id()));
+    }
     exchange.respond(200, null);
   }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.service;
 
 import com.google.common.collect.Lists;
 import io.meshd.api.ApiEnum;
+import io.meshd.api.OneOffs;
 import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
@@ -52,7 +53,12 @@ final class TaskRoutes {
     ClusterState state = proposer.state();
     Set<String> services =
         filters.get("service").stream()
-            .map(reference -> Lookup.service(state, reference).id())
+            .map(reference -> Lookup.service(state, reference))
+            .flatMap(
+                service ->
+                    exchange.flag("one-off")
+                        ? Stream.of(service.id(), OneOffs.serviceId(service.name()))
+                        : Stream.of(service.id()))
             .collect(Collectors.toSet());
     String requestingNode = cluster.requestingNode(exchange);
     Set<String> nodes =

@@ -191,6 +191,7 @@ public final class StateGrowth {
         yield old == null ? 0 : ofEdit(old.spec(), c.spec());
       }
       case Command.CreateNetwork _,
+          Command.CreateOneOff _,
           Command.CreateNodeLocalNetwork _,
           Command.AttachEndpoint _,
           Command.AttachContainer _ ->

@@ -88,6 +88,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.ReportPull.class, name = "report-pull"),
   @JsonSubTypes.Type(value = Command.BeginMove.class, name = "begin-move"),
   @JsonSubTypes.Type(value = Command.EndMove.class, name = "end-move"),
+  @JsonSubTypes.Type(value = Command.CreateOneOff.class, name = "create-one-off"),
 })
 public sealed interface Command {
 
@@ -514,6 +515,26 @@ public sealed interface Command {
     public NewTask(
         String id, long slot, String nodeId, TaskState desiredState, @Nullable String message) {
       this(id, slot, nodeId, desiredState, message, null);
+    }
+  }
+
+  /**
+   * Creates a {@linkplain io.meshd.api.OneOffs one-off task}. Its node prepares it, and starts it
+   * when its desired state is set to running.
+   *
+   * @param spec see {@link io.meshd.daemon.state.OneOffSpec}
+   */
+  record CreateOneOff(
+      String at,
+      String id,
+      Services.ServiceSpec spec,
+      long slot,
+      String nodeId,
+      @Nullable RegistryAuth registryAuth)
+      implements Command {
+    @Override
+    public int format() {
+      return Math.max(SpecGate.formatOf(spec), CommandFormat.ONE_OFF_TASKS);
     }
   }
 

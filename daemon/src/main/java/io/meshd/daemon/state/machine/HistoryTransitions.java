@@ -53,7 +53,7 @@ final class HistoryTransitions {
     }
   }
 
-  /** False for what managers, nodes or their Engines also do by themselves. */
+  /** False for what managers, nodes or their Engines also do by themselves, or does not last. */
   private static boolean isUsers(Command command) {
     return switch (command) {
       case Command.UpdateService c -> c.byUser();
@@ -94,6 +94,7 @@ final class HistoryTransitions {
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.CreateTasks _,
+          Command.CreateOneOff _,
           Command.AssignTasks _,
           Command.SetDesiredState _,
           Command.ReportTasks _,

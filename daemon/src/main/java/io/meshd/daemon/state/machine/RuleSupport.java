@@ -44,6 +44,7 @@ public final class RuleSupport {
   static void check(Draft draft, Command command) {
     switch (command) {
       case Command.CreateService create -> checkRules(draft, SpecGate.rulesOf(create.spec()));
+      case Command.CreateOneOff create -> checkRules(draft, SpecGate.rulesOf(create.spec()));
       case Command.UpdateService update -> {
         // The leader's rollback of a failed update must succeed. The doctor then names the node.
 

@@ -132,6 +132,9 @@ final class ServiceTransitions {
     put(draft, updated);
     SourceChanges.onUpdate(draft, old, updated);
     updateTaskAuths(draft, old.id(), edit.registryAuth);
+    if (!Objects.equals(ServiceAccess.of(spec), ServiceAccess.of(old.spec()))) {
+      OneOffTransitions.applyPolicy(draft, spec);
+    }
     boolean wasPublished =
         draft.means(CommandFormat.FULL_NETWORKS)
             && (command.rollback() != null || publishesOnSameNetwork(draft, spec, old));
@@ -285,7 +288,7 @@ final class ServiceTransitions {
   }
 
   /** The spec as it is stored: networks as IDs, all in the task template. */
-  private static Services.ServiceSpec resolved(Draft draft, Services.ServiceSpec spec) {
+  static Services.ServiceSpec resolved(Draft draft, Services.ServiceSpec spec) {
     List<Services.NetworkAttachmentConfig> networks = ServiceAddresses.resolve(draft, spec);
     PolicyCheck.check(draft.networks, spec, networks);
     EgressCheck.check(spec, networks);
@@ -387,6 +390,7 @@ final class ServiceTransitions {
     ServiceRecord service = draft.service(command.service());
     draft.services = draft.services.minus(service.id());
     leaveAccessToTasks(draft, service);
+    OneOffTransitions.removeAll(draft, service.name());
     if (draft.means(CommandFormat.NODE_DATA)) {
       for (NodeRecord node :
           RemovedVolumes.afterRemoval(

@@ -130,7 +130,7 @@ final class TaskTransitions {
         TaskState.PENDING, draft.at(), "pending task scheduling", why, null, null);
   }
 
-  private static TaskRecord.Status assigned(Draft draft) {
+  static TaskRecord.Status assigned(Draft draft) {
     return new TaskRecord.Status(
         TaskState.ASSIGNED, draft.at(), "scheduler assigned task to node", null, null, null);
   }

@@ -73,6 +73,7 @@ final class Transitions {
       case Command.ReportPull c -> PlacementTransitions.reportPull(draft, c);
       case Command.RemoveService c -> ServiceTransitions.remove(draft, c);
       case Command.CreateTasks c -> TaskTransitions.create(draft, c);
+      case Command.CreateOneOff c -> OneOffTransitions.create(draft, c);
       case Command.AssignTasks c -> TaskTransitions.assign(draft, c);
       case Command.SetDesiredState c -> TaskTransitions.setDesiredState(draft, c);
       case Command.ReportTasks c -> TaskTransitions.report(draft, c);

@@ -9,6 +9,7 @@ import io.meshd.api.template.TemplateException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EgressGuard;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.OneOffSpec;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.PayloadReference;
@@ -63,9 +64,11 @@ public final class TaskTemplates {
   /** Fills templates with the values of a task and its node. */
   public TaskTemplates(TaskRecord task, ClusterState state) {
     this(
-        task.serviceId(),
+        task.oneOff() ? OneOffSpec.serviceId(task) : task.serviceId(),
         task.serviceName(),
-        state.services().get(task.serviceId()),
+        task.oneOff()
+            ? OneOffSpec.serviceLabels(task)
+            : labels(state.services().get(task.serviceId())),
         task.nodeId(),
         state.nodes().get(task.nodeId()),
         task(task.id(), task.name(), task.slot() > 0 ? Long.toString(task.slot()) : task.nodeId()));
@@ -74,11 +77,11 @@ public final class TaskTemplates {
   private TaskTemplates(
       String serviceId,
       String serviceName,
-      @Nullable ServiceRecord service,
+      Map<String, String> labels,
       String nodeId,
       @Nullable NodeRecord node,
       Struct task) {
-    serviceLabels = new HashMap<>(orEmpty(service == null ? null : service.spec().labels()));
+    serviceLabels = new HashMap<>(labels);
     fields =
         all(
             service(serviceId, serviceName, serviceLabels),
@@ -101,7 +104,7 @@ public final class TaskTemplates {
     String nodeId = node == null ? "" : node.id();
     Struct task = task("", "", slot > 0 ? Long.toString(slot) : nodeId);
     TaskTemplates templates =
-        new TaskTemplates(service.id(), service.name(), service, nodeId, node, task);
+        new TaskTemplates(service.id(), service.name(), labels(service), nodeId, node, task);
     try {
       return each(mount, (_, text) -> templates.filled(text));
     } catch (IllegalArgumentException _) {
@@ -151,6 +154,10 @@ public final class TaskTemplates {
 
   private static Struct task(String id, String name, String slot) {
     return struct("ID", id, "Name", name, "Slot", slot);
+  }
+
+  private static Map<String, String> labels(@Nullable ServiceRecord service) {
+    return orEmpty(service == null ? null : service.spec().labels());
   }
 
   private static Map<String, String> orEmpty(@Nullable Map<String, String> labels) {

@@ -155,6 +155,10 @@ final class ScriptedNodes {
     if (task.desiredState().terminal()) {
       return new Transition(TaskState.SHUTDOWN, script.stop());
     }
+    if (task.oneOff() && task.desiredState() == TaskState.READY && !script.rejected()) {
+      return new Transition(
+          TaskState.PREPARING, state == TaskState.PREPARING ? TaskScript.NEVER : script.start());
+    }
     if (ComposeLabels.isPlain(task.spec()) && !script.rejected() && !task.status().runsWell()) {
       return nextHealth(task.status(), script);
     }
@@ -209,6 +213,8 @@ final class ScriptedNodes {
               next.health() == null ? null : next.health().word(),
               null,
               null);
+      case PREPARING ->
+          new TaskRecord.Status(state, at, message, null, null, null, null, "c", null, null);
       case FAILED ->
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
@@ -235,6 +241,9 @@ final class ScriptedNodes {
 
   /** A task on the host's network reports no ports. */
   private @Nullable List<Services.PortConfig> hostPorts(TaskRecord task) {
+    if (task.oneOff()) {
+      return null;
+    }
     List<Services.PortConfig> ports =
         Objects.requireNonNull(cluster.state().services().get(task.serviceId())).ports().stream()
             .filter(port -> ServiceSpecs.host(port) && !ServiceSpecs.onHostNetwork(task.spec()))

@@ -27,7 +27,7 @@ public record TaskScript(
     Duration stop,
     Duration unhealthy,
     @Nullable List<String> mountData) {
-  private static final Duration NEVER = Duration.ofDays(100_000);
+  static final Duration NEVER = Duration.ofDays(100_000);
   private static final TaskScript DEFAULT = parse("");
 
   /** Reads the script from the task's arguments, so that an update or a rollback changes it. */

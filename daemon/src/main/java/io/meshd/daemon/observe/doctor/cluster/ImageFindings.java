@@ -38,7 +38,12 @@ public final class ImageFindings {
       NodeRecord node = state.nodes().get(task.nodeId());
       String name = task.spec().containerSpec().image();
       String id = task.status().imageId();
-      if (node != null && task.serving() && id != null && name != null && name.indexOf('@') < 0) {
+      if (node != null
+          && task.serving()
+          && !task.oneOff()
+          && id != null
+          && name != null
+          && name.indexOf('@') < 0) {
         String architecture = node.description().platform().architecture();
         running
             .computeIfAbsent(

@@ -35,7 +35,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
             .collect(Collectors.toSet());
     Set<String> withTasks =
         state.tasks().values().stream()
-            .filter(task -> task.serving() && task.status().runsWell())
+            .filter(task -> task.serving() && task.status().runsWell() && !task.oneOff())
             .filter(
                 task ->
                     Times.parse(task.status().timestamp(), Instant.MIN)
@@ -70,7 +70,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
 
   private static String nodesOf(String service, ClusterState state) {
     return state.tasks().values().stream()
-        .filter(task -> task.serviceName().equals(service) && task.serving())
+        .filter(task -> task.serviceName().equals(service) && task.serving() && !task.oneOff())
         .flatMap(task -> Stream.ofNullable(state.nodes().get(task.nodeId())))
         .map(NodeRecord::hostname)
         .distinct()
