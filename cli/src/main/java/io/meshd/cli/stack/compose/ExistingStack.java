@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the cluster has before a deploy.
@@ -109,6 +110,18 @@ record ExistingStack(
     api.getTree(withLabel(Paths.SERVICES, SpecOutline.STACK_LABEL + "=" + stack))
         .forEach(service -> services.put(service.at("/Spec/Name").asText(), service));
     return services;
+  }
+
+  /** One of the stack's services as it is now; null if it does not exist. */
+  @Nullable JsonNode readAgain(String service) {
+    List<FilterSpec> filters =
+        List.of(
+            new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + name),
+            new FilterSpec("name", service)); // a prefix
+    return api.list(Paths.SERVICES, filters, JsonNode[].class).stream()
+        .filter(one -> one.at("/Spec/Name").asText().equals(service))
+        .findFirst()
+        .orElse(null);
   }
 
   /** Includes the tasks of removed services, until they have ended. */

@@ -75,7 +75,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
 
   /** Returns a line that says what was done. It can be repeated after an error. */
   String send(PlannedService service, String deploy) {
-    JsonNode now = ExistingStack.servicesOf(stack.api(), stack.name()).get(service.name);
+    JsonNode now = stack.readAgain(service.name);
     if (now == null) {
       post(DeployPlan.inDeploy(Paths.SERVICES + "/create", deploy), service);
       return "Creating service " + service.name;
