@@ -228,7 +228,7 @@ class EngineContainersTest {
   private static DesiredTask task(String more) throws IOException {
     return Json.MAPPER.readValue(
         """
-        {"id": "t1", "name": "web.1.t1", "container": {"labels": {}, "networks": [],
+        {"id": "t1", "name": "web.1.t1", "serviceId": "s1", "container": {"labels": {}, "networks": [],
           "spec": {"ContainerSpec": {"Image": "app@sha256:00"%s}}}}
         """
             .formatted(more),
