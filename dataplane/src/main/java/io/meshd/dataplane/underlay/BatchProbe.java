@@ -33,14 +33,14 @@ final class BatchProbe {
 
   private static final int MESSAGES = 1 + DATAGRAMS;
 
-  private final SourcePorts sources;
+  private final SendingPorts sources;
   private final int port;
   private final OuterAddresses addresses;
   private final MemorySegment memory = Arena.ofAuto().allocate(2L * DATAGRAMS * LARGEST, 8);
   private final Iovecs iovecs = new Iovecs(MESSAGES);
   private final MessageHeaders messages;
 
-  BatchProbe(SourcePorts sources, int port, OuterAddresses addresses) {
+  BatchProbe(SendingPorts sources, int port, OuterAddresses addresses) {
     this.sources = sources;
     this.port = port;
     this.addresses = addresses;

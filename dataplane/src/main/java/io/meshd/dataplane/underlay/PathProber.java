@@ -15,7 +15,7 @@ import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
-import io.meshd.dataplane.underlay.SourcePorts.Port;
+import io.meshd.dataplane.underlay.SendingPorts.Port;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
@@ -90,7 +90,7 @@ public final class PathProber {
 
   private static final long NEVER = Duration.ofDays(2).toNanos();
 
-  private final SourcePorts sources;
+  private final SendingPorts sources;
   private final Supplier<@Nullable TrafficMarks> kernelTraffic;
   private final boolean acceptsPadding;
   private final int port;
@@ -190,7 +190,7 @@ public final class PathProber {
    * @param changed called on a loop with a new table whenever a path's MTU or flags have changed
    */
   PathProber(
-      SourcePorts sources,
+      SendingPorts sources,
       int port,
       Underlay link,
       OuterAddresses addresses,

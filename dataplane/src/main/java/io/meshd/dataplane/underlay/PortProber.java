@@ -1,7 +1,7 @@
 package io.meshd.dataplane.underlay;
 
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.vxlan.PortCheck;
+import io.meshd.dataplane.vxlan.PortLossCheck;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one path's {@link PortCheck}, and has {@link SourcePorts} avoid the ports that it finds
+ * Runs one path's {@link PortLossCheck}, and has {@link SendingPorts} avoid the ports that it finds
  * lost. Guarded by the lock of {@link PathProber}.
  *
  * <p>The ports are checked while the path has traffic, and when another probe gets no answer. These
@@ -27,18 +27,18 @@ final class PortProber {
   /** Sends a port probe; false if this node was too busy. */
   @FunctionalInterface
   interface Sender {
-    boolean send(int vtep, SourcePorts.Port from, long nonce, int answerPort, boolean invites);
+    boolean send(int vtep, SendingPorts.Port from, long nonce, int answerPort, boolean invites);
   }
 
   private final IpAddress address;
   private final int vtep;
-  private final SourcePorts ports;
-  private final PortCheck.Sender sender;
+  private final SendingPorts ports;
+  private final PortLossCheck.Sender sender;
 
   /** The upper half of all nonces. The lower one has the two ports of the probe. */
   private final int secret;
 
-  final PortCheck check;
+  final PortLossCheck check;
   private long invitesUntil;
   private long invitedUntil;
   private boolean invites;
@@ -46,12 +46,12 @@ final class PortProber {
   private List<Integer> lost = List.of();
 
   PortProber(
-      IpAddress address, SourcePorts ports, Sender probes, RandomGenerator random, long now) {
+      IpAddress address, SendingPorts ports, Sender probes, RandomGenerator random, long now) {
     this.address = address;
     this.ports = ports;
     vtep = address.vtepKey();
     secret = random.nextInt();
-    check = new PortCheck(ports.count(), ports.inUse(), random, now);
+    check = new PortLossCheck(ports.count(), ports.inUse(), random, now);
     invitesUntil = now;
     invitedUntil = now;
     sender =

@@ -11,7 +11,7 @@ import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.bpf.VxlanSocketFilter;
 import io.meshd.dataplane.sys.socket.SocketChoice;
 import io.meshd.dataplane.sys.socket.UdpSocket;
-import io.meshd.dataplane.underlay.SourcePorts.Use;
+import io.meshd.dataplane.underlay.SendingPorts.Use;
 import io.meshd.dataplane.vxlan.PathTable;
 import io.meshd.dataplane.vxlan.TrafficMarks;
 import java.io.IOException;
@@ -82,7 +82,7 @@ public final class UdpUnderlay implements AutoCloseable {
   private static final String BESIDE = "beside ";
 
   private final List<UdpSocket> sockets = new ArrayList<>();
-  private final SourcePorts sourcePorts = new SourcePorts();
+  private final SendingPorts sourcePorts = new SendingPorts();
   private final DescriptorKeeper keeper;
   private final UdpSocket receiving;
 

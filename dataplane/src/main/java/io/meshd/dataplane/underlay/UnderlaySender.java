@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #prepare} and {@link #add} collect each of its datagrams, and {@link MessagePlan}
  *       gives it a place in a message
  *   <li>{@link #flush} pads the datagrams with zeros, then seals those of encrypted networks, and
- *       has {@link MessageWriter} send them. {@link SourcePorts} gives a lane another socket for a
+ *       has {@link MessageWriter} send them. {@link SendingPorts} gives a lane another socket for a
  *       VTEP that its port does not reach
  * </ol>
  *
@@ -40,7 +40,7 @@ public final class UnderlaySender {
       Arena.ofAuto().allocate((long) VxlanOverhead.MAX_SEGMENTS * MessagePlan.PADDING_PER_DATAGRAM);
 
   private final int[] sockets;
-  private final SourcePorts ports;
+  private final SendingPorts ports;
   private final boolean offload;
   private final MessagePlan plan = new MessagePlan();
   private final MessageWriter writer;
@@ -79,7 +79,7 @@ public final class UnderlaySender {
   /** {@code offload}: false if every datagram is to be a message of its own. */
   UnderlaySender(
       int[] sockets,
-      SourcePorts ports,
+      SendingPorts ports,
       int port,
       boolean offload,
       OuterAddresses addresses,

@@ -11,7 +11,7 @@
  * is, the MTU stays.
  *
  * <p>A path can also lose the datagrams of some source ports, at a broken member of a bond or ECMP
- * group. PortProber finds them, and SourcePorts replaces them with spare ones for that VTEP.
+ * group. PortProber finds them, and SendingPorts replaces them with spare ones for that VTEP.
  *
  * <p>All nodes of a cluster reach each other over IPv4, or all over IPv6, so that two nodes have
  * one path to probe. {@code control.UnderlayCheck} refuses a node that joins over the other family.

@@ -43,8 +43,8 @@ class BatchProbeTest {
     try (DatagramSocket peer = new DatagramSocket(0, LOOPBACK.toInetAddress());
         UdpSocket socket = UdpSocket.bind(LOOPBACK.toInetAddress(), 0, "a sender")) {
       peer.setSoTimeout(60_000);
-      SourcePorts ports = new SourcePorts();
-      ports.add(socket, socket.port(), SourcePorts.Use.PROBES, false);
+      SendingPorts ports = new SendingPorts();
+      ports.add(socket, socket.port(), SendingPorts.Use.PROBES, false);
       BatchProbe probe = new BatchProbe(ports, peer.getLocalPort(), new OuterAddresses(false));
       assertTrue(probe.send(LOOPBACK.vtepKey(), 4711, each, true));
       int[] bytes = new int[2 * COUNT];

@@ -14,8 +14,8 @@ public record SocketlessUnderlay(
   public static SocketlessUnderlay of(Underlay link, LoopCounters counters) {
     UdpSocket none = UdpSocket.of(-1, link.address().toInetAddress());
     OuterAddresses addresses = new OuterAddresses(false);
-    SourcePorts ports = new SourcePorts();
-    ports.add(none, 0, SourcePorts.Use.PROBES, false);
+    SendingPorts ports = new SendingPorts();
+    ports.add(none, 0, SendingPorts.Use.PROBES, false);
     return new SocketlessUnderlay(
         new UnderlayReceiver(none, PORT, addresses),
         new UnderlaySender(new int[] {-1, -1}, ports, PORT, true, addresses, counters),

@@ -85,7 +85,7 @@ class UnderlaySenderTest {
     int[] lanes = sockets.stream().mapToInt(UdpSocket::fd).toArray();
     sender =
         new UnderlaySender(
-            lanes, new SourcePorts(), PORT, true, new OuterAddresses(false), counters);
+            lanes, new SendingPorts(), PORT, true, new OuterAddresses(false), counters);
     sender.sealWith((_, vni, vtep, m, at, length) -> sealer.seal(vni, vtep, m, at, length) > 0);
   }
 

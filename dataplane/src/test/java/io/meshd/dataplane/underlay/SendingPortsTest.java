@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.meshd.dataplane.sys.socket.UdpSocket;
-import io.meshd.dataplane.underlay.SourcePorts.Use;
-import io.meshd.dataplane.vxlan.PortCheck;
+import io.meshd.dataplane.underlay.SendingPorts.Use;
+import io.meshd.dataplane.vxlan.PortLossCheck;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Each socket's descriptor is its index. Nothing is sent. */
-class SourcePortsTest {
+class SendingPortsTest {
   /** 192.0.2.1, whose key is negative. */
   private static final int PEER = 0xc000_0201;
 
@@ -24,7 +24,7 @@ class SourcePortsTest {
   private static final int LIGHT = 3;
   private static final int SPARE_FOR_PROBES = 6;
 
-  private final SourcePorts ports = new SourcePorts();
+  private final SendingPorts ports = new SendingPorts();
 
   @BeforeEach
   void addPorts() {
@@ -38,12 +38,12 @@ class SourcePortsTest {
 
   @Test
   void replacesOnlyTheLostPortsOfThatPeer() {
-    lose(SourcePorts.PROBER, LIGHT, 5);
+    lose(SendingPorts.PROBER, LIGHT, 5);
     assertEquals(4, ports.socketFor(PEER, LIGHT));
     assertEquals(SPARE_FOR_PROBES, ports.forSizes(PEER).fd());
     assertEquals(LANE, ports.socketFor(PEER, LANE));
     assertEquals(LIGHT, ports.socketFor(OTHER_PEER, LIGHT));
-    assertEquals(SourcePorts.PROBER, ports.forProbes(OTHER_PEER).fd());
+    assertEquals(SendingPorts.PROBER, ports.forProbes(OTHER_PEER).fd());
 
     ports.forget(PEER);
     assertEquals(LIGHT, ports.socketFor(PEER, LIGHT));
@@ -64,7 +64,7 @@ class SourcePortsTest {
   void bulkTrafficTakesTheLightPortOnlyIfNoOtherWorks() {
     lose(LANE, 4, 5);
     assertEquals(2, ports.socketFor(PEER, LANE));
-    lose(SourcePorts.PROBER, LANE, 2, 4, 5, SPARE_FOR_PROBES);
+    lose(SendingPorts.PROBER, LANE, 2, 4, 5, SPARE_FOR_PROBES);
     assertEquals(LIGHT, ports.socketFor(PEER, LANE));
     assertEquals(LIGHT, ports.forProbes(PEER).fd());
     assertNotEquals(LIGHT, ports.forSizes(PEER).fd(), "without DF, any size would pass");
@@ -72,7 +72,8 @@ class SourcePortsTest {
 
   /** Runs a check of a path that loses these ports, and applies its result. */
   private void lose(Integer... lost) {
-    PortCheck check = new PortCheck(ports.count(), ports.inUse(), new SplittableRandom(7), 0);
+    PortLossCheck check =
+        new PortLossCheck(ports.count(), ports.inUse(), new SplittableRandom(7), 0);
     check.request();
     for (long now = 0; check.waits(); now += 100_000_000L) {
       List<Integer> sent = new ArrayList<>();

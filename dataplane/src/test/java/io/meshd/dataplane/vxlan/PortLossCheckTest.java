@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the check on simulated paths with traffic, in virtual time. */
-class PortCheckTest {
+class PortLossCheckTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int PORTS = 16;
   private static final int IN_USE = 4;
@@ -25,7 +25,7 @@ class PortCheckTest {
   private final SplittableRandom random = new SplittableRandom(7);
   private final Deque<Answer> answers = new ArrayDeque<>();
   private long now;
-  private PortCheck check = new PortCheck(PORTS, IN_USE, random, now);
+  private PortLossCheck check = new PortLossCheck(PORTS, IN_USE, random, now);
   private IntPredicate lostThere = _ -> false;
   private IntPredicate lostBack = _ -> false;
   private double loss;
@@ -80,7 +80,7 @@ class PortCheckTest {
     for (int n = 0; n < 4 * 5 * 3; n++) {
       int there = n % 4;
       int back = n / 4 % 5;
-      check = new PortCheck(PORTS, IN_USE, random, now);
+      check = new PortLossCheck(PORTS, IN_USE, random, now);
       lostThere = _ -> false;
       lostBack = _ -> false;
       run(1 + n / 20);
@@ -105,7 +105,7 @@ class PortCheckTest {
     lostBack = port -> port % 2 == 0;
     run(60);
     assertEquals(0, check.changes());
-    assertTrue(now - check.checkedAt() <= PortCheck.INTERVAL);
+    assertTrue(now - check.checkedAt() <= PortLossCheck.INTERVAL);
   }
 
   @Test
@@ -160,7 +160,7 @@ class PortCheckTest {
     loss = 1;
     run(10);
     sent = 0;
-    for (long end = now + 10 * PortCheck.SILENT_INTERVAL; now < end; now += SECOND / 10) {
+    for (long end = now + 10 * PortLossCheck.SILENT_INTERVAL; now < end; now += SECOND / 10) {
       check.doubt(now);
       tick();
     }

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  * probes of a round name the same. After a round without any answer, each port asks for another
  * one, until an answer arrives.
  */
-public final class PortCheck {
+public final class PortLossCheck {
   /** Between checks of a path with traffic. A verdict takes up to five seconds more. */
   static final long INTERVAL = 2_500_000_000L;
 
@@ -87,7 +87,7 @@ public final class PortCheck {
    * @param inUse the number of ports that are not spare
    * @param now nanoseconds of a monotonic clock, as in all methods here
    */
-  public PortCheck(int count, int inUse, RandomGenerator random, long now) {
+  public PortLossCheck(int count, int inUse, RandomGenerator random, long now) {
     ports = new Port[count];
     Arrays.setAll(ports, _ -> new Port());
     this.inUse = inUse;

@@ -3,7 +3,7 @@ package io.meshd.dataplane.underlay;
 import io.meshd.dataplane.switching.LongTable;
 import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.UdpSocket;
-import io.meshd.dataplane.vxlan.PortCheck;
+import io.meshd.dataplane.vxlan.PortLossCheck;
 import io.meshd.dataplane.vxlan.TrafficMarks;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All are added before the loops start. From then on any loop may call {@link #socketFor}, and
  * the lock of {@link PathProber} guards the rest.
  */
-final class SourcePorts {
+final class SendingPorts {
   /** The index of the prober's own port. */
   static final int PROBER = 0;
 
@@ -91,7 +91,7 @@ final class SourcePorts {
   }
 
   /** Replaces each lost port of a path. A replacement stays until it is lost itself. */
-  void avoidLost(int vtep, PortCheck check) {
+  void avoidLost(int vtep, PortLossCheck check) {
     for (int i = 0; i < inUse; i++) {
       long key = key(vtep, get(i).fd);
       Port before = replaced.remove(key);
@@ -107,7 +107,7 @@ final class SourcePorts {
   }
 
   /** Prefers spare ports for the same use, then others for it, and spreads lost ports over them. */
-  private @Nullable Port replacement(int lost, PortCheck check) {
+  private @Nullable Port replacement(int lost, PortLossCheck check) {
     Use wanted = get(lost).use == Use.PROBES ? Use.PROBES : Use.FRAMES;
     List<Port> best = List.of();
     for (int choice = 0; choice < 3 && best.isEmpty(); choice++) {
