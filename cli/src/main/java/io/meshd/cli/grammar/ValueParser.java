@@ -18,7 +18,7 @@ public final class ValueParser {
           Map.entry(Integer.class, ValueParser::parseInt),
           Map.entry(Double.class, ValueParser::parseFloat),
           Map.entry(GoDuration.class, GoDuration::parse),
-          Map.entry(TimeLimit.class, TimeLimit::parse),
+          Map.entry(DurationOrUnlimited.class, DurationOrUnlimited::parse),
           Map.entry(PublishSpec.class, PublishSpec::parse),
           Map.entry(NetworkSpec.class, NetworkSpec::parse),
           Map.entry(FilterSpec.class, FilterSpec::parse),

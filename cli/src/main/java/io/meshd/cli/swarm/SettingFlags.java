@@ -1,7 +1,7 @@
 package io.meshd.cli.swarm;
 
+import io.meshd.cli.grammar.DurationOrUnlimited;
 import io.meshd.cli.grammar.GoDuration;
-import io.meshd.cli.grammar.TimeLimit;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ final class SettingFlags {
       paramLabel = "duration",
       description =
           "How long a task waits for the lost node with its data, before it starts without it (ns|us|ms|s|m|h, or unlimited) (default unlimited)")
-  @Nullable TimeLimit volumeWait;
+  @Nullable DurationOrUnlimited volumeWait;
 
   /** Returns the given settings by the section of the swarm's spec and their names there. */
   Map<String, Map<String, Object>> bySection() {

@@ -6,8 +6,8 @@ import io.meshd.api.Swarm;
 import io.meshd.api.settings.ByteSize;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.DurationOrUnlimited;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.TimeLimit;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ public final class SwarmUpdate extends CliCommand {
         (section, values) ->
             spec.child(section).setAll(Json.MAPPER.<ObjectNode>valueToTree(values)));
     flowCache.field().forEach(spec.root()::put);
-    TimeLimit wait = settings.volumeWait;
+    DurationOrUnlimited wait = settings.volumeWait;
     if (wait != null) {
       spec.root().put(Swarm.VOLUME_WAIT, wait.nanos());
     }

@@ -1,16 +1,16 @@
 package io.meshd.cli.grammar;
 
 /** A {@link GoDuration} that is not negative, or the word {@code unlimited}, which is -1. */
-public record TimeLimit(long nanos) {
+public record DurationOrUnlimited(long nanos) {
 
-  static TimeLimit parse(String text) {
+  static DurationOrUnlimited parse(String text) {
     if (text.equals("unlimited")) {
-      return new TimeLimit(-1);
+      return new DurationOrUnlimited(-1);
     }
     long nanos = GoDuration.parse(text).nanos();
     if (nanos < 0) {
       throw new IllegalArgumentException("must not be negative; for no limit, use unlimited");
     }
-    return new TimeLimit(nanos);
+    return new DurationOrUnlimited(nanos);
   }
 }
