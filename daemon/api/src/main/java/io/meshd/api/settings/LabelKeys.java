@@ -39,7 +39,9 @@ public final class LabelKeys {
   }
 
   public static boolean isMeshds(String key) {
-    return key.toLowerCase(Locale.ROOT).contains("meshd") && canonical(key).startsWith(PREFIX);
+    String lower = key.toLowerCase(Locale.ROOT);
+    // The test of the index is cheap, and rules out the many labels that begin with meshd.compose.
+    return lower.indexOf("meshd") > 0 && canonical(key).startsWith(PREFIX);
   }
 
   /** Whether {@code key} is any spelling of one of meshd's keys. */

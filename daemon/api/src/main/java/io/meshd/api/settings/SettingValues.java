@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Parses the values of settings. Spaces, letter case, surrounding quotes and YAML's forms of
@@ -19,6 +20,8 @@ public final class SettingValues {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   static final Set<String> TRUE = Set.of("true", "yes", "on", "y", "t", "1");
   private static final Set<String> FALSE = Set.of("false", "no", "off", "n", "f", "0");
+  private static final Pattern SPACES = Pattern.compile("(?U)[\\s\\uFEFF\\u200B]+");
+  private static final Pattern QUOTED = Pattern.compile("^([\"'])([^\"']*)\\1$");
 
   private SettingValues() {}
 
@@ -60,8 +63,8 @@ public final class SettingValues {
 
   /** The text without quotes and spaces around it, and with single spaces inside. */
   static String trim(String text) {
-    String plain = text.replaceAll("(?U)[\\s\\uFEFF\\u200B]+", " ").strip();
-    return plain.replaceFirst("^([\"'])([^\"']*)\\1$", "$2").strip();
+    String plain = SPACES.matcher(text).replaceAll(" ").strip();
+    return QUOTED.matcher(plain).replaceFirst("$2").strip();
   }
 
   /**
