@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
@@ -298,6 +299,7 @@ public final class ComposePlan implements DeployPlan {
             (name, body) ->
                 calls.add(new DryRuns.Call(Paths.NETWORKS + "/create", "network " + name, body)));
     payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
+    List<Tasks.Task> tasks = ExistingStack.tasksOf(stack.api(), stack.name());
     for (PlannedService service : oneOff ? List.<PlannedService>of() : inStartOrder()) {
       calls.add(
           new DryRuns.Call(
@@ -307,7 +309,7 @@ public final class ComposePlan implements DeployPlan {
               "services." + service.key,
               service.changesMode()
                   ? withOldMode(service)
-                  : new ServiceSender(stack, images).preview(service)));
+                  : new ServiceSender(stack, images).preview(service, tasks)));
     }
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);

@@ -152,13 +152,13 @@ record ExistingStack(
 
   /** Those that have not ended, and are not to end. */
   List<Tasks.Task> liveTasks(JsonNode service) {
-    return tasks(service).stream()
-        .filter(
-            task ->
-                !task.status().hasEnded()
-                    && !task.desires(TaskState.SHUTDOWN)
-                    && !task.desires(TaskState.REMOVE))
-        .toList();
+    return tasks(service).stream().filter(ExistingStack::isLive).toList();
+  }
+
+  static boolean isLive(Tasks.Task task) {
+    return !task.status().hasEnded()
+        && !task.desires(TaskState.SHUTDOWN)
+        && !task.desires(TaskState.REMOVE);
   }
 
   /** A missing node if the manager's Engine lacks the object, or the manager has no Engine. */

@@ -2,7 +2,9 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -10,12 +12,28 @@ import java.util.Optional;
  *
  * @param onProjectNode whether its tags are the project's
  * @param seesNoTags whether they are those of another manager, where a deploy could run too
+ * @param inspected the Engine's responses, by reference
  */
 record ManagerImages(
-    ExistingStack stack, ImageRegistries registries, boolean onProjectNode, boolean seesNoTags) {
-  /** A missing node if the Engine lacks the image. */
+    ExistingStack stack,
+    ImageRegistries registries,
+    boolean onProjectNode,
+    boolean seesNoTags,
+    Map<String, JsonNode> inspected) {
+  ManagerImages(
+      ExistingStack stack, ImageRegistries registries, boolean onProjectNode, boolean seesNoTags) {
+    this(stack, registries, onProjectNode, seesNoTags, new HashMap<>());
+  }
+
+  /** A missing node if the Engine lacks the image. The Engine is asked once for each reference. */
   JsonNode inspect(String reference) {
-    return stack.fromEngine("/images/" + reference + "/json");
+    return inspected.computeIfAbsent(
+        reference, _ -> stack.fromEngine("/images/" + reference + "/json"));
+  }
+
+  /** Forgets the Engine's responses, which a pull has outdated. */
+  void onPulled() {
+    inspected.clear();
   }
 
   boolean has(String reference) {

@@ -298,6 +298,7 @@ final class ProjectImages {
 
   /** After the pull of a tag, the next plan chooses its version again. */
   void onPulled(ImageName image, boolean succeeded) {
+    manager.onPulled();
     if (!image.hasDigest()) {
       pulls.put(image, succeeded ? ImageChoice.Pull.DONE : ImageChoice.Pull.FAILED);
       choices.remove(image);

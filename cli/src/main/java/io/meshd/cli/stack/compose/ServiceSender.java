@@ -84,33 +84,38 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
       convert(service, now);
       return "Converting service %s (id: %s)".formatted(service.name, now.path("ID").asText());
     }
+    List<Tasks.Task> tasks = stack.tasks(now);
     if (service.isJob()
         && !differs(service, now)
-        && stack.tasks(now).stream()
+        && tasks.stream()
             .anyMatch(task -> task.is(TaskState.RUNNING) && !task.desires(TaskState.SHUTDOWN))) {
       // Any update would stop the migration that an interrupted deploy has started.
       return "Waiting for the running job " + service.name;
     }
-    complete(service, now, service.spec);
+    complete(service, now, tasks, service.spec);
     post(DeployPlan.inDeploy(ExistingStack.updatePath(Paths.SERVICES, now), deploy), service);
     return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
   }
 
-  /** The spec that {@link #send} would send now. */
-  JsonNode preview(PlannedService service) {
+  /** The spec that {@link #send} would send now. {@code ofStack}: the tasks of all services. */
+  JsonNode preview(PlannedService service, List<Tasks.Task> ofStack) {
     ObjectNode spec = service.spec.deepCopy();
     if (!service.deployed.isMissingNode()) {
-      complete(service, service.deployed, spec);
+      String id = service.deployed.path("ID").asText();
+      List<Tasks.Task> tasks = ofStack.stream().filter(one -> one.serviceId().equals(id)).toList();
+      complete(service, service.deployed, tasks, spec);
     }
     return spec;
   }
 
   /** Adds to the spec what depends on the service as it runs. */
-  private void complete(PlannedService service, JsonNode now, ObjectNode spec) {
+  private static void complete(
+      PlannedService service, JsonNode now, List<Tasks.Task> tasks, ObjectNode spec) {
     // Like `docker compose up`, a deploy starts what has stopped.
-    Optional<String> stopped = stoppedRun(now);
+    Optional<String> stopped = stoppedRun(tasks);
     boolean restart =
-        (stopped.isEmpty() && !stack.hasLiveTask(now)) || restartsWithDependency(service);
+        (stopped.isEmpty() && tasks.stream().noneMatch(ExistingStack::isLive))
+            || restartsWithDependency(service);
     stopped
         .or(() -> Optional.ofNullable(now.at("/Spec/Labels").path(ComposeLabels.START).textValue()))
         .ifPresent(run -> spec.withObject("/Labels").put(ComposeLabels.START, run));
@@ -122,8 +127,8 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
   }
 
   /** The run ID of the service's task, if that has a stopped container that can start again. */
-  private Optional<String> stoppedRun(JsonNode service) {
-    return stack.tasks(service).stream()
+  private static Optional<String> stoppedRun(List<Tasks.Task> tasks) {
+    return tasks.stream()
         .filter(task -> task.status().hasEnded() && task.status().exits() != null)
         .map(Tasks.Task::runId)
         .findFirst();
