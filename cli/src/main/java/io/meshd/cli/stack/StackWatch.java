@@ -13,9 +13,12 @@ import io.meshd.cli.service.Prospects;
 import io.meshd.cli.service.Rollout;
 import io.meshd.cli.service.RolloutReader;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -34,6 +37,7 @@ final class StackWatch {
   private static final Duration MISSING = Duration.ofMinutes(1);
 
   private static final Duration POLL = Duration.ofMillis(250);
+  private static final Duration SLOW_POLL = Duration.ofMillis(750);
 
   // Each level of dependencies waits for a poll, and most deploys are short.
   private static final Duration QUICK_POLL = Duration.ofMillis(100);
@@ -58,6 +62,7 @@ final class StackWatch {
 
   private Set<String> failed = Set.of();
   private boolean ofRollback;
+  private Duration lastReading = Duration.ZERO;
 
   private final class Watched {
     final Prospects prospects = new Prospects(clock);
@@ -167,8 +172,12 @@ final class StackWatch {
     Supplier<Map<String, Rollout>> read =
         () -> {
           stages.sendDue();
-          return reader.stack(
-              stack, all.values().stream().flatMap(one -> one.awaited().stream()).toList());
+          long asked = clock.nanoTime();
+          Map<String, Rollout> rollouts =
+              reader.stack(
+                  stack, all.values().stream().flatMap(one -> one.awaited().stream()).toList());
+          lastReading = Duration.ofNanos(clock.nanoTime() - asked);
+          return rollouts;
         };
     long begun = clock.nanoTime();
     boolean done;
@@ -180,7 +189,7 @@ final class StackWatch {
         break;
       }
       if (rollouts.isEmpty() || !stages.hasDue()) {
-        clock.pause(elapsed < QUICK_POLLS_FOR.toNanos() ? QUICK_POLL : POLL);
+        clock.pause(untilNextPoll(elapsed));
       }
     }
     if (!done) {
@@ -193,6 +202,22 @@ final class StackWatch {
           "stack %s has not converged after %s, and its %s continues:%s"
               .formatted(stack, timeout, subject(), rest));
     }
+  }
+
+  /**
+   * A large stack, or one on a busy manager, is read less often, because each reading takes CPU
+   * time from the containers that start. A pause ends when the last service has proven itself.
+   */
+  private Duration untilNextPoll(long elapsedNanos) {
+    Duration usual = elapsedNanos < QUICK_POLLS_FOR.toNanos() ? QUICK_POLL : POLL;
+    Duration pause =
+        Collections.max(
+            List.of(usual, Collections.min(List.of(lastReading.multipliedBy(4), SLOW_POLL))));
+    return own()
+        .map(Watched::proofLeft)
+        .max(Comparator.naturalOrder())
+        .filter(left -> left.isPositive() && left.compareTo(pause) < 0)
+        .orElse(pause);
   }
 
   /** The services whose failure has ended the wait; none after a timeout or another error. */
