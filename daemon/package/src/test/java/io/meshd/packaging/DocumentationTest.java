@@ -26,6 +26,7 @@ class DocumentationTest {
 
   private static final String TRAFFIC = "TrafficTest: has open connections to show";
 
+  private static final String FIRST_CONTAINERS = "ReadmeProjectTest: has the images";
   private static final String SHOP = "StackPolicyTest: has the images";
   private static final String GUESTS = "test-cluster/guests: have these firewalls";
   private static final String RECIPES = "RecipesTest: has the images";
@@ -40,7 +41,9 @@ class DocumentationTest {
           Map.entry(
               "daemon/package/release",
               "PackageTest: makes the package as that script does, and installs it by dpkg"),
-          Map.entry("n1# meshctl stack deploy --compose shop", "ReadmeProjectTest: has the images"),
+          Map.entry("n1# meshctl stack deploy --compose shop", FIRST_CONTAINERS),
+          Map.entry("n1# meshctl network create --driver overlay mynet", FIRST_CONTAINERS),
+          Map.entry("n1# meshctl service create --name shell", FIRST_CONTAINERS),
           Map.entry("n1# meshctl node update --label-add db", SHOP),
           Map.entry("n1# meshctl service logs --tail 10 shop", SHOP),
           Map.entry("n1# sed -i s/Hello", SHOP),
@@ -78,6 +81,9 @@ class DocumentationTest {
           Map.entry("n1# meshctl stack deploy -c https.yml", "AutomaticHttpsTest: has a CA"),
           Map.entry("n1# meshctl stack deploy -c proxy.yml", RECIPES),
           Map.entry("n1# head -c 24 /dev/urandom", RECIPES),
+          Map.entry("n1# (umask 077; meshctl exec shop_db pg_dump", RECIPES),
+          Map.entry("n1# meshctl service scale shop_app=0", RECIPES),
+          Map.entry("n1# (umask 077; head -c 24", RECIPES),
           Map.entry("n1# meshctl stack deploy -c dns.yml", RECIPES),
           Map.entry(
               "n1# systemctl enable --now wg-quick", "no test: tried by hand with wireguard-go"),

@@ -1,15 +1,17 @@
 package io.meshd.testcluster.docker;
 
 import io.meshd.packaging.DocPages;
+import io.meshd.testcluster.docs.DocTerminal;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.SharedCluster;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Deploys the README's Compose project with the README's commands. */
+/** Runs the first containers of the README and of the manual, with the commands of these pages. */
 @LongTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReadmeProjectTest {
@@ -23,6 +25,11 @@ class ReadmeProjectTest {
 
   private final Cluster cluster = Cluster.up(ReadmeProjectTest.class, "--docker");
 
+  @BeforeAll
+  void loadNginx() {
+    load("nginx", "nginx", NGINX);
+  }
+
   @AfterAll
   void down() {
     cluster.close();
@@ -30,7 +37,6 @@ class ReadmeProjectTest {
 
   @Test
   void everyNodeServesTheProjectAndNginxLogsItsClient() {
-    load("nginx", "nginx", NGINX);
     load("redis", "redis-server", "exec redis-server --dir /run");
     ProjectDirectory project = ProjectDirectory.create(cluster, "readme");
     project.write("compose.yaml", DocPages.example("README.md", "yaml"));
@@ -43,6 +49,13 @@ class ReadmeProjectTest {
         .until(
             () -> project.sh("meshctl service logs --raw shop_web"),
             log -> log.contains("10.99.0.254 "));
+  }
+
+  @Test
+  void manualsFirstServiceIsReachedByItsPortAndItsName() {
+    DocTerminal terminal = new DocTerminal(cluster, cluster.state());
+    terminal.type("docs/manual/INSTALLING.md", "n1# meshctl network create");
+    terminal.type("docs/manual/INSTALLING.md", "n1# meshctl service create --name shell");
   }
 
   private void load(String image, String program, String command) {

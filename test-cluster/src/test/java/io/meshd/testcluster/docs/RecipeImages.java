@@ -56,6 +56,8 @@ public record RecipeImages(Cluster cluster) {
                 "bin/initdb",
                 "bin/pg_dump",
                 "bin/pg_dumpall",
+                "bin/pg_restore",
+                "bin/psql",
                 "lib/plpgsql.so",
                 "lib/dict_snowball.so",
                 "share")

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.packaging.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -139,6 +137,7 @@ class RecipesTest {
         "docker service update -d --label-add io.meshd.allow-from=app:5432,service/report:5432 shop_db");
     CommandWait.await("the listed service connects").until(() -> exec("report", VISIT).ok());
     assertEquals(db, services.awaitTask("shop_db"));
+    sh("n1", "docker service rm report");
   }
 
   @Test
@@ -171,15 +170,26 @@ class RecipesTest {
   }
 
   @Test
-  void backupCommandDumpsTheData() {
-    String command =
-        Pattern.compile("On n2, run `(.*)`")
-            .matcher(String.join("\n", DocPages.lines(RecipeDirectory.PAGE)))
-            .results()
-            .findFirst()
-            .orElseThrow()
-            .group(1);
-    assertTrue(sh("n2", command).contains("COPY public.visits"));
+  void restoreReturnsTheDatabaseToItsDump() {
+    int dumped = visit();
+    type("n1# (umask 077; meshctl exec shop_db pg_dump");
+    visit();
+    visit();
+    type("n1# meshctl service scale shop_app=0");
+    assertEquals(String.valueOf(dumped), query("select count(*) from visits"));
+    assertTrue(visit() > dumped);
+  }
+
+  /** Runs after the tests that use the first secret. */
+  @Test
+  @Order(Order.DEFAULT + 1)
+  void changedPasswordAdmitsTheApplicationAndRefusesTheOldOne() {
+    int before = visit();
+    String old = exec("shop_app", "cat /run/secrets/db-password").orFail();
+    type("n1# (umask 077; head -c 24");
+    assertTrue(visit() > before);
+    CommandResult login = exec("shop_app", "env PGPASSWORD=" + old + " psql -c 'select 1'");
+    assertTrue(login.err().contains("password authentication failed"), login.err());
   }
 
   @Test
@@ -206,21 +216,22 @@ class RecipesTest {
   }
 
   @Test
-  @Order(Order.DEFAULT + 1)
+  @Order(Order.DEFAULT + 2)
   void databaseWaitsForItsNodeAndKeepsItsData() {
     int before = visit();
-    sh("n1", "docker node update --availability drain n2");
+    String home = services.awaitTask("shop_db").node();
+    sh("n1", "docker node update --availability drain " + home);
     CommandWait.await("the replacement is pending")
         .until(
             () -> services.all("shop_db").stream().map(Task::state).toList(),
             states -> states.contains("Pending") && !states.contains("Running"));
-    sh("n1", "docker node update --availability active n2");
+    sh("n1", "docker node update --availability active " + home);
     assertTrue(visit() > before);
     services.awaitConverged("proxy_traefik", "site_hello", "dns_coredns");
   }
 
   @Test
-  @Order(Order.DEFAULT + 2)
+  @Order(Order.DEFAULT + 3)
   void proxyAndDnsSurviveTheLossOfTheirAddressesNode() {
     cluster.start(loseHolder(PROXY));
     cluster.awaitLeader(SharedCluster.NODES);
@@ -251,6 +262,14 @@ class RecipesTest {
             .until(
                 () -> run("client", "curl -sm 20 10.99.0.1:8000/cgi-bin/visit").out(),
                 count -> count.matches("\\d+")));
+  }
+
+  private void type(String firstWords) {
+    new DocTerminal(cluster, recipes.path()).type(RecipeDirectory.PAGE, firstWords);
+  }
+
+  private String query(String sql) {
+    return exec("shop_db", "psql -U postgres -Atc '" + sql + "'").orFail();
   }
 
   private void awaitUpdate(String service) {
