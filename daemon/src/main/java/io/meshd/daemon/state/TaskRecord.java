@@ -189,7 +189,10 @@ public record TaskRecord(
     }
 
     public Status withOpenPorts(@Nullable List<String> ports) {
-      return copy(err, hostPorts, ports, null);
+      Edit edit = new Edit();
+      edit.openPorts = ports;
+      edit.listeners = null;
+      return edit.build();
     }
 
     /** This status with the error cut to a length that every report and log entry can hold. */
@@ -202,79 +205,37 @@ public record TaskRecord(
     /** This status with each text cut to that length. */
     public Status withTextsCut(int chars) {
       UnaryOperator<String> cut = text -> StringUtils.abbreviateMiddle(text, " [...] ", chars);
-      return new Status(
-          state,
-          cut.apply(timestamp),
-          message == null ? null : cut.apply(message),
-          err == null ? null : cut.apply(err),
-          pid,
-          exitCode,
-          hostPorts,
-          containerId == null ? null : cut.apply(containerId),
-          imageId == null ? null : cut.apply(imageId),
-          openPorts,
-          listeners,
-          health,
-          mountData,
-          exits);
+      Edit edit = new Edit();
+      edit.timestamp = cut.apply(timestamp);
+      edit.message = message == null ? null : cut.apply(message);
+      edit.err = err == null ? null : cut.apply(err);
+      edit.containerId = containerId == null ? null : cut.apply(containerId);
+      edit.imageId = imageId == null ? null : cut.apply(imageId);
+      return edit.build();
     }
 
     public Status withListeners(@Nullable Integer count) {
-      return copy(err, hostPorts, openPorts, count);
+      Edit edit = new Edit();
+      edit.listeners = count;
+      return edit.build();
     }
 
     public Status withHealth(@Nullable String other) {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          err,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          openPorts,
-          listeners,
-          other,
-          mountData,
-          exits);
+      Edit edit = new Edit();
+      edit.health = other;
+      return edit.build();
     }
 
     public Status withMountData(@Nullable List<String> found) {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          err,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          openPorts,
-          listeners,
-          health,
-          found,
-          exits);
+      Edit edit = new Edit();
+      edit.mountData = found;
+      return edit.build();
     }
 
     public Status withExits(@Nullable TaskExits others) {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          err,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          openPorts,
-          listeners,
-          health,
-          mountData,
-          others);
+      Edit edit = new Edit();
+      edit.exits = others;
+      return edit.build();
     }
 
     /** Whether {@link #mountData} is in the words of {@link SourceKind}. */
@@ -298,51 +259,61 @@ public record TaskRecord(
     }
 
     public Status withoutPorts() {
-      return copy(err, null, null, listeners);
+      Edit edit = new Edit();
+      edit.hostPorts = null;
+      edit.openPorts = null;
+      return edit.build();
     }
 
     public Status withError(@Nullable String other) {
-      return copy(other, hostPorts, openPorts, listeners);
-    }
-
-    private Status copy(
-        @Nullable String error,
-        @Nullable List<Services.PortConfig> host,
-        @Nullable List<String> open,
-        @Nullable Integer count) {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          error,
-          pid,
-          exitCode,
-          host,
-          containerId,
-          imageId,
-          open,
-          count,
-          health,
-          mountData,
-          exits);
+      Edit edit = new Edit();
+      edit.err = other;
+      return edit.build();
     }
 
     public Status in(TaskState other, String since) {
-      return new Status(
-          other,
-          since,
-          message,
-          err,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          null,
-          null,
-          health,
-          mountData,
-          exits);
+      Edit edit = new Edit();
+      edit.state = other;
+      edit.timestamp = since;
+      edit.openPorts = null;
+      edit.listeners = null;
+      return edit.build();
+    }
+
+    /** The fields of the next status, by name. */
+    public final class Edit {
+      public TaskState state = Status.this.state;
+      public String timestamp = Status.this.timestamp;
+      public @Nullable String message = Status.this.message;
+      public @Nullable String err = Status.this.err;
+      public @Nullable Integer pid = Status.this.pid;
+      public @Nullable Integer exitCode = Status.this.exitCode;
+      public @Nullable List<Services.PortConfig> hostPorts = Status.this.hostPorts;
+      public @Nullable String containerId = Status.this.containerId;
+      public @Nullable String imageId = Status.this.imageId;
+      public @Nullable List<String> openPorts = Status.this.openPorts;
+      public @Nullable Integer listeners = Status.this.listeners;
+      public @Nullable String health = Status.this.health;
+      public @Nullable List<String> mountData = Status.this.mountData;
+      public @Nullable TaskExits exits = Status.this.exits;
+
+      public Status build() {
+        return new Status(
+            state,
+            timestamp,
+            message,
+            err,
+            pid,
+            exitCode,
+            hostPorts,
+            containerId,
+            imageId,
+            openPorts,
+            listeners,
+            health,
+            mountData,
+            exits);
+      }
     }
   }
 

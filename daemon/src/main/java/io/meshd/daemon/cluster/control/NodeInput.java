@@ -100,27 +100,27 @@ public final class NodeInput {
     List<PortConfig> ports = sent.hostPorts();
     List<String> open = sent.openPorts();
     List<String> data = sent.mountData();
-    return new TaskRecord.Status(
-        sent.state(),
-        isTime(sent.timestamp()) ? sent.timestamp() : Times.format(now),
-        text(sent.message(), MAX_MESSAGE),
-        text(sent.err(), MAX_MESSAGE),
-        sent.pid(),
-        sent.exitCode(),
+    TaskRecord.Status.Edit edit = sent.new Edit();
+    edit.timestamp = isTime(sent.timestamp()) ? sent.timestamp() : Times.format(now);
+    edit.message = text(sent.message(), MAX_MESSAGE);
+    edit.err = text(sent.err(), MAX_MESSAGE);
+    edit.hostPorts =
         ports == null
             ? null
-            : ports.stream().filter(NodeInput::isPort).map(NodeInput::hostPort).toList(),
-        text(sent.containerId(), MAX_NAME),
-        text(sent.imageId(), MAX_NAME),
-        open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList(),
-        sent.listeners(),
-        ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health(),
+            : ports.stream().filter(NodeInput::isPort).map(NodeInput::hostPort).toList();
+    edit.containerId = text(sent.containerId(), MAX_NAME);
+    edit.imageId = text(sent.imageId(), MAX_NAME);
+    edit.openPorts =
+        open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList();
+    edit.health = ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health();
+    edit.mountData =
         data == null
                 || data.size() > TaskRecord.Status.MAX_MOUNTS
                 || !data.stream().allMatch(NodeInput::isKindOfMount)
             ? null
-            : data,
-        exits(sent.exits(), now));
+            : data;
+    edit.exits = exits(sent.exits(), now);
+    return edit.build();
   }
 
   private static @Nullable TaskExits exits(@Nullable TaskExits sent, Instant now) {
