@@ -1,24 +1,17 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.common.collect.Comparators;
 import io.meshd.api.ApiEnum;
-import io.meshd.api.Services;
-import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
-import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
-import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
 import io.meshd.daemon.tasks.runtime.Readiness;
 import io.meshd.daemon.tasks.runtime.RestartHistory;
 import io.meshd.daemon.tasks.runtime.RestartPermit;
 import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.daemon.tasks.runtime.TaskSockets;
-import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import io.meshd.dataplane.sys.thread.Failures;
@@ -56,14 +49,12 @@ import org.slf4j.LoggerFactory;
  * Readiness}). A {@linkplain ComposeLabels#PLAIN plain} task instead runs from the start of its
  * process, and only reports these as its {@link TaskHealth}.
  *
- * <p>A task that has had a {@link RestartPermit} outlives its process. It records each exit with
- * its {@linkplain ExitCauses cause}, and is STARTING until the container runs again: by its {@link
- * RestartHistory}, by a deploy, or by {@code docker start}. Unless it is stopped, it ends only if
- * the container is removed, or the Engine keeps refusing to start it.
+ * <p>A task that has had a {@link RestartPermit} outlives its process; see {@link
+ * ContainerRestarts}.
  */
 final class ContainerTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
-  private static final Duration RETRY = Duration.ofMillis(500);
+  static final Duration RETRY = Duration.ofMillis(500);
 
   /** How long a new task waits for an Engine that does not answer, without the time of pulls. */
   private static final Duration PREPARE_LIMIT = Duration.ofSeconds(20);
@@ -79,9 +70,6 @@ final class ContainerTask extends ManagedTask {
    * Docker Swarm waits for the same time.
    */
   private static final Duration UNHEALTHY_DELAY = Duration.ofSeconds(2);
-
-  private static final String STOPPED_BY_ENGINE = "task: stopped by the Docker Engine's shutdown";
-  private static final String STOPPED_BY_USER = "task: stopped by docker stop or docker kill";
 
   private static final String UNHEALTHY = "dockerexec: unhealthy container";
 
@@ -113,6 +101,7 @@ final class ContainerTask extends ManagedTask {
   private final ContainerFile file;
   private final EngineContainers engine;
   private final ExitCauses causes;
+  private final ContainerRestarts restarts;
   private final Limits limits;
   private final EnginePolls polls = new EnginePolls();
   private final Thread thread;
@@ -121,7 +110,6 @@ final class ContainerTask extends ManagedTask {
   private volatile boolean closed;
   private volatile boolean healthCheck;
   private volatile boolean paused;
-  private volatile @Nullable RestartPermit permit;
 
   // The rest is for the task's thread only. Times are those of System.nanoTime.
   private @Nullable Readiness readiness;
@@ -143,22 +131,6 @@ final class ContainerTask extends ManagedTask {
 
   private boolean stopSent;
 
-  /** When the policy's next start is due; null until that is worked out after an exit. */
-  private @Nullable Long restartNanos;
-
-  /** Since when the Engine refuses to start the container again. */
-  private @Nullable Long refusedNanos;
-
-  /** Whether the container has what it needs of this node, since the Engine's last start. */
-  private boolean restartPrepared;
-
-  /** Whether this daemon has started the container or seen it run. */
-  private boolean watched;
-
-  // What has happened since the container was last seen to run.
-  private boolean hadSignal;
-  private boolean engineWasAway;
-
   ContainerTask(
       StoredTask stored,
       ContainerFile file,
@@ -169,6 +141,7 @@ final class ContainerTask extends ManagedTask {
     this.file = file;
     this.engine = engine;
     this.causes = engine.exitCauses();
+    this.restarts = new ContainerRestarts(this, file, engine, causes, limits);
     this.limits = limits;
     this.thread = Thread.ofVirtual().name("container-" + stored.task().id()).unstarted(this::run);
   }
@@ -209,9 +182,7 @@ final class ContainerTask extends ManagedTask {
 
   /** See {@link io.meshd.daemon.tasks.runtime.TaskRuntime#keepContainer}. */
   void permit(RestartPermit next) {
-    RestartPermit before = permit;
-    permit = next;
-    if (!next.equals(before) && stored().phase().compareTo(Phase.STARTING) >= 0) {
+    if (restarts.setPermit(next) && stored().phase().compareTo(Phase.STARTING) >= 0) {
       look();
     }
   }
@@ -246,12 +217,12 @@ final class ContainerTask extends ManagedTask {
         hasChanged |= stored().isBetweenRuns();
       }
       case ENGINE -> {
-        restartPrepared = false;
-        engineWasAway = true;
+        restarts.onEngineChange();
+        causes.noteEngineChange();
         hasChanged = true;
       }
       case SIGNAL -> {
-        hadSignal = true;
+        causes.noteSignal();
         if (stopSent && !closed) {
           signalled();
         }
@@ -319,7 +290,7 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private boolean isActive() {
+  boolean isActive() {
     return !closed && !stored().phase().terminal();
   }
 
@@ -398,7 +369,7 @@ final class ContainerTask extends ManagedTask {
   private synchronized void beginStart() {
     if (isActive() && !isStopping()) {
       StoredTask starting = stored().to(Phase.STARTING, "starting", null);
-      change(permit == null ? starting : starting.withRestarts(RestartHistory.EMPTY));
+      change(restarts.hasPermit() ? starting.withRestarts(RestartHistory.EMPTY) : starting);
     }
   }
 
@@ -417,7 +388,7 @@ final class ContainerTask extends ManagedTask {
   /** Asks the Engine for the container's state once, acts on it, and waits for the next time. */
   private void follow() throws InterruptedException {
     catchUp();
-    if (permit != null && stored().restarts() == null) { // an earlier release has started it
+    if (restarts.hasPermit() && stored().restarts() == null) { // an earlier release has started it
       update(now -> now.withRestarts(RestartHistory.EMPTY));
     }
     String id = Objects.requireNonNull(stored().containerId());
@@ -433,15 +404,15 @@ final class ContainerTask extends ManagedTask {
         return;
       }
       if (container != null && !container.fresh() && !container.runs()) {
-        if (keepsContainer()) {
+        if (restarts.keepsContainer()) {
           followStopped(container);
         } else {
           ended(container);
         }
         return;
       }
-      if (container != null && container.runs() && keepsContainer()) {
-        noticeOtherStart(container);
+      if (container != null && container.runs() && restarts.keepsContainer()) {
+        restarts.onRunning(container);
       }
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());
@@ -450,8 +421,8 @@ final class ContainerTask extends ManagedTask {
       return;
     }
     if (container == null) {
-      if (keepsContainer() && stored().runs() && hadSignal && !engineWasAway) { // docker rm -f
-        record(history().stopped(unseenRun()), STOPPED_BY_USER);
+      if (restarts.keepsContainer()) {
+        restarts.onRemoval();
       }
       end(Phase.FAILED, "No such container: " + task().name(), null);
     } else if (container.fresh()) {
@@ -462,9 +433,7 @@ final class ContainerTask extends ManagedTask {
   }
 
   private void followRunning(ContainerState container) throws InterruptedException {
-    watched = true;
-    hadSignal = false;
-    engineWasAway = false;
+    causes.noteRunning();
     healthCheck = !container.health().isEmpty();
     paused = container.status().equals("paused");
     examineInheritedMounts();
@@ -481,148 +450,20 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private boolean keepsContainer() {
-    return stored().restarts() != null && !stored().stopRequested();
-  }
-
-  private RestartHistory history() {
-    return Objects.requireNonNull(stored().restarts());
-  }
-
-  private Services.@Nullable RestartPolicy policy() {
-    return Objects.requireNonNull(task().container()).spec().restartPolicy();
-  }
-
   /** Records the exit of a kept container, and starts it again or waits for the next time. */
   private void followStopped(ContainerState container) throws IOException, InterruptedException {
-    if (!stored().isBetweenRuns() || !history().knows(container.startedAt())) {
-      recordExit(container);
+    if (!restarts.knowsExit(container)) {
+      catchUp(); // a request to a socket-activated Engine outlasts its restart
+      hasChanged = true; // the events may be of a later start
+      restarts.recordExit(container);
     }
-    restoreSpec();
-    Duration wait = untilRestart();
-    boolean due = wait != null && !wait.isPositive();
-    try {
-      // Also for one that stays stopped, because docker start needs its secrets.
-      if (!restartPrepared && !TaskSpecFiles.isOutline(task())) {
-        engine.prepareRestart(task());
-        restartPrepared = true;
-      }
-      if (due && keepsContainer()) {
-        engine.start(container.id());
-        watched = true;
-        engineWasAway = false;
-        return;
-      }
-    } catch (IOException e) {
-      if (due) {
-        onFailedRestart(e);
-        return;
-      }
-      LOG.debug("task {}: {}", task().id(), e.toString()); // a start tries again, and reports it
-    }
-    var _ = pause(wait == null ? limits.poll() : Comparators.min(wait, limits.poll()));
+    var _ = pause(restarts.startIfDue(container.id()));
   }
 
-  private void recordExit(ContainerState container) throws IOException, InterruptedException {
-    catchUp(); // a request to a socket-activated Engine outlasts its restart
-    hasChanged = true; // the events may be of a later start
-    boolean rebooted = file.interrupted() || TaskSpecFiles.isOutline(task());
-    ExitCauses.Cause cause =
-        rebooted ? ExitCauses.Cause.ENGINE : causes.of(container, watched, engineWasAway);
-    String failure = failure(container);
-    TaskState end =
-        cause != ExitCauses.Cause.PROCESS
-            ? TaskState.SHUTDOWN
-            : failure == null ? TaskState.COMPLETE : TaskState.FAILED;
-    TaskExits.Run run =
-        new TaskExits.Run(
-            container.startedAt().toString(),
-            Comparators.max(container.startedAt(), container.finishedAt()).toString(),
-            end.word(),
-            container.exitCode(),
-            container.oomKilled() && end == TaskState.FAILED);
-    switch (cause) {
-      case PROCESS -> record(history().exited(run, failure, policy()), failure);
-      case USER -> record(history().stopped(run), STOPPED_BY_USER);
-      case ENGINE -> record(history().interrupted(run), rebooted ? INTERRUPTED : STOPPED_BY_ENGINE);
-    }
-    engineWasAway = false;
-    file.clearInterrupted();
-  }
-
-  /** The present run, if its end is known only from the absence of its process. */
-  private TaskExits.Run unseenRun() {
-    return new TaskExits.Run(
-        stored().changedAt(), Instant.now().toString(), TaskState.SHUTDOWN.word(), null, false);
-  }
-
-  private void record(RestartHistory history, @Nullable String error) {
+  /** Forgets what was known of a process that has exited, in a task that keeps its container. */
+  void forgetProcess() {
     readiness = null;
     paused = false;
-    restartNanos = null;
-    refusedNanos = null;
-    update(now -> now.betweenRuns(history, error));
-  }
-
-  /** Continues with a container that {@code docker restart} has started between two looks. */
-  private void noticeOtherStart(ContainerState container) throws IOException {
-    Integer pid = stored().pid();
-    if (stored().phase() == Phase.RUNNING && (pid == null || pid != container.pid())) {
-      record(history().stopped(unseenRun()), STOPPED_BY_USER);
-    }
-    restoreSpec();
-  }
-
-  private void restoreSpec() throws IOException {
-    RestartPermit now = permit;
-    DesiredTask whole = now == null ? null : now.whole();
-    if (whole != null && TaskSpecFiles.isOutline(task())) {
-      engine.keepSpec(whole);
-      update(stored -> stored.withTask(whole));
-    }
-  }
-
-  /** Null if the container stays stopped, or the cluster's state does not allow a start. */
-  private @Nullable Duration untilRestart() {
-    RestartPermit now = permit;
-    TaskExits exits = Objects.requireNonNull(history().exits());
-    if (now == null || !now.mayStart() || TaskSpecFiles.isOutline(task())) {
-      return null;
-    }
-    if (TaskExits.runId(task().id(), exits).equals(now.requestedRun())) {
-      return Duration.ZERO;
-    }
-    Duration delay = history().delay(policy());
-    if (delay == null) {
-      return null;
-    }
-    if (restartNanos == null) {
-      Duration gone = Duration.between(Instant.parse(exits.last().finishedAt()), Instant.now());
-      restartNanos = System.nanoTime() + (gone.isNegative() ? delay : delay.minus(gone)).toNanos();
-    }
-    return Duration.ofNanos(restartNanos - System.nanoTime());
-  }
-
-  /**
-   * Tries again, because a mount or a device may be late after a boot. Some containers never start
-   * again, as after a prune of their network, so a lasting refusal ends the task.
-   */
-  private void onFailedRestart(IOException e) throws InterruptedException {
-    String error = NOT_STARTED + EngineErrors.withFix(messageOf(e));
-    refusedNanos =
-        e instanceof RefusedException
-            ? Objects.requireNonNullElse(refusedNanos, System.nanoTime())
-            : null;
-    if (refusedNanos != null && System.nanoTime() - refusedNanos >= limits.prepare().toNanos()) {
-      update(now -> now.withRestarts(history().started()));
-      end(Phase.FAILED, error, null);
-    } else if (isActive()) {
-      if (!error.equals(stored().err())) {
-        LOG.warn("task {}: {}; will retry", task().name(), error);
-        update(now -> now.betweenRuns(history(), error));
-      }
-      Thread.sleep(RETRY); // not pause: a failed start has events of its own
-    }
   }
 
   /** Returns false if something else has happened while it waited for the task to listen. */
@@ -665,7 +506,7 @@ final class ContainerTask extends ManagedTask {
     try {
       engine.names.claim(task(), id);
       engine.start(id);
-      watched = true;
+      causes.noteStart();
     } catch (RefusedException e) {
       end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(messageOf(e)), null);
     }
@@ -763,10 +604,8 @@ final class ContainerTask extends ManagedTask {
       end(Phase.SHUTDOWN, null, now.exitCode());
       return;
     }
-    if (keepsContainer()) {
-      if (now.runs() && now.hasProcessExited()) {
-        record(history().interrupted(unseenRun()), "task: process no longer exists");
-      }
+    if (restarts.keepsContainer()) {
+      restarts.findLostRun();
       return;
     }
     DesiredContainer container = now.task().container();
@@ -785,14 +624,12 @@ final class ContainerTask extends ManagedTask {
 
   private boolean wasStoppedByEngine(String id) throws IOException, InterruptedException {
     catchUp(); // a request to a socket-activated Engine outlasts its restart
-    return !isStopping()
-        && (engineWasAway || !watched)
-        && (hadSignal || engine.wasStoppedByEngine(id, watched));
+    return !isStopping() && causes.wasStoppedByEngine(id);
   }
 
   private void ended(ContainerState container) throws IOException, InterruptedException {
     int code = container.exitCode();
-    String failure = failure(container);
+    String failure = ExitCauses.failure(container);
     if (stored().isUnhealthy()) {
       FailedCheck check = container.failedCheck();
       String result = check == null ? "" : ": " + check.summary();
@@ -800,7 +637,7 @@ final class ContainerTask extends ManagedTask {
     } else if (failure != null) {
       end(Phase.FAILED, failure, code);
     } else if (wasStoppedByEngine(container.id())) {
-      end(Phase.FAILED, STOPPED_BY_ENGINE, code);
+      end(Phase.FAILED, ExitCauses.STOPPED_BY_ENGINE, code);
     } else {
       end(Phase.COMPLETE, null, code);
     }
@@ -812,21 +649,7 @@ final class ContainerTask extends ManagedTask {
     engine.names.release(task(), container);
   }
 
-  /** Null for the exit code 0. */
-  private static @Nullable String failure(ContainerState container) {
-    int code = container.exitCode();
-    if (!container.error().isEmpty()) {
-      return NOT_STARTED + EngineErrors.withFix(container.error());
-    }
-    if (code == 0) {
-      return null;
-    }
-    return container.oomKilled()
-        ? FixedText.TASK_OUT_OF_MEMORY.text(code)
-        : "task: non-zero exit (" + code + ")";
-  }
-
-  private synchronized void end(Phase how, @Nullable String error, @Nullable Integer code) {
+  synchronized void end(Phase how, @Nullable String error, @Nullable Integer code) {
     if (stored().phase().terminal()) {
       return;
     }
@@ -910,7 +733,7 @@ final class ContainerTask extends ManagedTask {
   }
 
   /** Changes the task in one step, because a drain or a stop may change it too. */
-  private synchronized void update(UnaryOperator<StoredTask> step) {
+  synchronized void update(UnaryOperator<StoredTask> step) {
     change(step.apply(stored()));
   }
 

@@ -366,9 +366,4 @@ final class EngineContainers {
   ExitCauses exitCauses() {
     return new ExitCauses(calls);
   }
-
-  /** See {@link EngineStop#hasStopped}. */
-  boolean wasStoppedByEngine(String id, boolean watched) throws IOException {
-    return EngineStop.hasStopped(calls, id, watched);
-  }
 }

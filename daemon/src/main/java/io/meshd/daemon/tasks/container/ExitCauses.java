@@ -2,23 +2,29 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
+import io.meshd.daemon.tasks.runtime.ManagedTask;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells why one task's container has exited. The Engine's API does not say that, so it follows from
  * its {@code kill} events. Those that meshd has missed, or not yet read, are among the last events
- * that the Engine keeps in memory. Thread-safe.
+ * that the Engine keeps in memory. Only {@link #onSignal} may be called by other threads than the
+ * task's.
  *
  * <p>dockerd sends the same events for its shutdown, but closes its API first. So if the Engine was
  * away since the container last ran, it has stopped the container, unless it has live-restore.
  */
 final class ExitCauses {
+  static final String STOPPED_BY_ENGINE = "task: stopped by the Docker Engine's shutdown";
+
   private static final int KILL = 9;
   private static final int FIRST_REAL_TIME = 34;
   private static final int LAST_REAL_TIME = 64;
@@ -44,6 +50,13 @@ final class ExitCauses {
   /** When the Engine last sent each signal, by its number. */
   private final Map<Integer, Instant> signals = new ConcurrentHashMap<>();
 
+  /** Whether this daemon has started the container or seen it run. */
+  private boolean watched;
+
+  // What has happened since the container was last seen to run.
+  private boolean hadSignal;
+  private boolean engineWasAway;
+
   ExitCauses(EngineCalls calls) {
     this.calls = calls;
   }
@@ -56,11 +69,56 @@ final class ExitCauses {
         (old, next) -> old.isAfter(next) ? old : next);
   }
 
-  /**
-   * @param watched whether this daemon has seen the run
-   * @param engineWasAway whether it has lost the Engine's events since it last saw it
-   */
-  Cause of(ContainerState container, boolean watched, boolean engineWasAway) throws IOException {
+  void noteStart() {
+    watched = true;
+  }
+
+  void noteRunning() {
+    watched = true;
+    hadSignal = false;
+    engineWasAway = false;
+  }
+
+  void noteSignal() {
+    hadSignal = true;
+  }
+
+  /** Notes that the Engine has gone or returned. */
+  void noteEngineChange() {
+    engineWasAway = true;
+  }
+
+  /** Keeps an earlier restart of the Engine from explaining the container's next exit. */
+  void forgetEngineChange() {
+    engineWasAway = false;
+  }
+
+  /** Whether a container that no longer exists was stopped first, as by {@code docker rm -f}. */
+  boolean wasRemovedByUser() {
+    return hadSignal && !engineWasAway;
+  }
+
+  /** For a task that ends with its process; see {@link EngineStop#hasStopped}. */
+  boolean wasStoppedByEngine(String id) throws IOException {
+    return (engineWasAway || !watched) && (hadSignal || EngineStop.hasStopped(calls, id, watched));
+  }
+
+  /** The error of a container that has exited; null for the exit code 0. */
+  static @Nullable String failure(ContainerState container) {
+    int code = container.exitCode();
+    if (!container.error().isEmpty()) {
+      return ManagedTask.NOT_STARTED + EngineErrors.withFix(container.error());
+    }
+    if (code == 0) {
+      return null;
+    }
+    return container.oomKilled()
+        ? FixedText.TASK_OUT_OF_MEMORY.text(code)
+        : "task: non-zero exit (" + code + ")";
+  }
+
+  /** For a task that keeps its container. */
+  Cause of(ContainerState container) throws IOException {
     try {
       List<JsonNode> kept = EngineStop.keptEvents(calls.engine());
       List<JsonNode> own =

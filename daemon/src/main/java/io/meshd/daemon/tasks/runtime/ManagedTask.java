@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);
-  protected static final String NOT_STARTED = "starting container failed: ";
+  public static final String NOT_STARTED = "starting container failed: ";
 
   /** The error of a task that {@link ShutdownStop} has stopped, even if it exited with 0. */
-  protected static final String INTERRUPTED = "task: stopped by the node's shutdown";
+  public static final String INTERRUPTED = "task: stopped by the node's shutdown";
 
   private final TaskStatus.Listener listener;
   private final ChangeSignal changed = new ChangeSignal();
@@ -260,7 +260,7 @@ public abstract class ManagedTask {
 
   protected abstract void write(StoredTask task) throws IOException;
 
-  protected static String messageOf(IOException e) {
+  public static String messageOf(IOException e) {
     if (e instanceof NoSuchFileException missing) {
       return missing.getFile() + ": no such file or directory";
     }
