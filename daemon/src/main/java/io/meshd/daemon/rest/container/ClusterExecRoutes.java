@@ -60,7 +60,7 @@ public final class ClusterExecRoutes {
     TaskPermission permission = runRelay.permission(exchange);
     try (RelayedAttach attached =
         runRelay.admit(exchange, taskId, permission, () -> attachTo(taskId))) {
-      attached.run(exchange.upgrade(LogFrames.CONTENT_TYPE), permission::withdrawal);
+      attached.run(exchange.upgrade(LogFrames.CONTENT_TYPE), permission);
     }
   }
 
@@ -88,7 +88,7 @@ public final class ClusterExecRoutes {
             () ->
                 new RelayedExec(
                     socket, containerOf(taskId), exchange.json(Mesh.ExecCreateRequest.class)));
-    exec.run(exchange.upgrade(LogFrames.CONTENT_TYPE), permission::withdrawal);
+    exec.run(exchange.upgrade(LogFrames.CONTENT_TYPE), permission);
   }
 
   /** By this node's own records, so that no caller can name another container. */

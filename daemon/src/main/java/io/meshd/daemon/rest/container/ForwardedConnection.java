@@ -7,10 +7,8 @@ import io.meshd.daemon.http.Exchange;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardedConnection {
   private static final Duration HEARTBEAT = Duration.ofSeconds(2);
-  private static final Duration CHECK = Duration.ofMillis(250);
 
   private final TunnelEnd server;
   private final Exchange.Upgraded client;
@@ -32,13 +29,12 @@ final class ForwardedConnection {
     this.client = client;
   }
 
-  /** {@code withdrawal}: why the connection must end now, if it must. */
-  void run(Supplier<Optional<String>> withdrawal) {
+  void run(TaskPermission permission) {
     FanIn threads = new FanIn();
     threads.add("forward-out", this::copyOutput, _ -> server.close());
     // A failed heartbeat also frees an input that waits for a server which does not read.
     threads.add("forward-heartbeat", this::beat, _ -> server.close());
-    threads.add("forward-check", () -> check(withdrawal), _ -> {});
+    threads.add("forward-check", () -> check(permission), _ -> {});
     try (server) {
       FrameReader frames = new FrameReader(client.in());
       for (var frame = frames.next(); frame != null; frame = frames.next()) {
@@ -87,15 +83,8 @@ final class ForwardedConnection {
     }
   }
 
-  /** Has a thread of its own, which a client cannot block by not reading. */
-  private void check(Supplier<Optional<String>> withdrawal)
-      throws IOException, InterruptedException {
-    Optional<String> reason;
-    do {
-      Thread.sleep(CHECK);
-      reason = withdrawal.get();
-    } while (reason.isEmpty());
-    failure = reason.get();
+  private void check(TaskPermission permission) throws IOException, InterruptedException {
+    failure = permission.awaitWithdrawal();
     finish();
   }
 

@@ -74,7 +74,7 @@ public final class PortForwardRoutes {
     try (SocketChannel server = connected.orElse(null)) {
       Exchange.Upgraded client = exchange.upgrade(LogFrames.CONTENT_TYPE);
       if (server != null) {
-        new ForwardedConnection(server, client).run(permission::withdrawal);
+        new ForwardedConnection(server, client).run(permission);
       }
     }
   }

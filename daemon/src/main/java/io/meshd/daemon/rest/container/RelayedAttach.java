@@ -15,7 +15,6 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -65,14 +64,13 @@ final class RelayedAttach implements AutoCloseable {
         api, "POST", path + "/attach?stream=1&stdin=1&stdout=1&stderr=1", null, true);
   }
 
-  /** {@code withdrawal}: why the connection must end now, if it must. */
-  void run(Exchange.Upgraded client, Supplier<Optional<String>> withdrawal)
-      throws InterruptedException {
+  void run(Exchange.Upgraded client, TaskPermission permission) throws InterruptedException {
     ExecFrames out = new ExecFrames(client.out());
     FanIn timers = new FanIn();
     FanIn input = new FanIn();
     timers.add("attach-heartbeat", () -> RelayedExec.beat(out), _ -> {});
-    timers.add("attach-check", () -> check(withdrawal), _ -> {});
+    timers.add("attach-check", () -> check(permission), _ -> {});
+    timers.add("attach-task", this::followTask, _ -> {});
     input.add("attach-in", () -> copyInput(new FrameReader(client.in())), _ -> {});
     try (command) {
       copyOutput(out);
@@ -89,9 +87,13 @@ final class RelayedAttach implements AutoCloseable {
     input.await(); // closing with unread input would discard the last output
   }
 
-  /** Has a thread of its own, which a client cannot block by not reading. */
-  private void check(Supplier<Optional<String>> withdrawal)
-      throws IOException, InterruptedException {
+  private void check(TaskPermission permission) throws IOException, InterruptedException {
+    withdrawn = permission.awaitWithdrawal();
+    close();
+  }
+
+  /** Passes the terminal's size on once the container runs, and keeps the task's result. */
+  private void followTask() throws IOException, InterruptedException {
     while (withdrawn == null && !endedWithoutExit()) {
       Thread.sleep(CHECK);
       TaskStatus now = status.get();
@@ -103,8 +105,9 @@ final class RelayedAttach implements AutoCloseable {
         end = now;
         over.countDown();
       }
-      withdrawn =
-          end == null && now == null ? "the task was removed" : withdrawal.get().orElse(null);
+      if (end == null && now == null) {
+        withdrawn = "the task was removed";
+      }
     }
     close();
   }

@@ -16,8 +16,6 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelayedExec {
   private static final Duration HEARTBEAT = Duration.ofSeconds(2);
-  private static final Duration CHECK = Duration.ofMillis(250);
 
   private final UnixHttp api;
   private final Mesh.ExecCreateRequest request;
@@ -49,9 +46,7 @@ final class RelayedExec {
     }
   }
 
-  /** {@code withdrawal}: why the command must end now, if it must. */
-  void run(Exchange.Upgraded client, Supplier<Optional<String>> withdrawal)
-      throws InterruptedException {
+  void run(Exchange.Upgraded client, TaskPermission permission) throws InterruptedException {
     ExecFrames out = new ExecFrames(client.out());
     boolean attached = Boolean.TRUE.equals(request.attachStdout());
     FanIn timers = new FanIn();
@@ -65,7 +60,7 @@ final class RelayedExec {
             new Mesh.ExecStartRequest(!attached, tty, request.consoleSize()),
             attached)) {
       if (attached) {
-        timers.add("exec-check", () -> check(withdrawal, command), _ -> {});
+        timers.add("exec-check", () -> check(permission, command), _ -> {});
         input.add("exec-in", () -> copyInput(new FrameReader(client.in()), command), _ -> {});
         copyOutput(command.body(), tty, out);
       }
@@ -93,13 +88,9 @@ final class RelayedExec {
     }
   }
 
-  /** Has a thread of its own, which a client cannot block by not reading. */
-  private void check(Supplier<Optional<String>> withdrawal, UnixHttp.Answer command)
+  private void check(TaskPermission permission, UnixHttp.Answer command)
       throws IOException, InterruptedException {
-    while (withdrawn == null) {
-      Thread.sleep(CHECK);
-      withdrawn = withdrawal.get().orElse(null);
-    }
+    withdrawn = permission.awaitWithdrawal();
     try (command) {
       kill();
     }

@@ -14,6 +14,8 @@ final class TaskPermission {
   /** A session outlasts an election. A node that stays cut off could not hear of a demotion. */
   private static final Duration WITHOUT_LEADER = Duration.ofMinutes(1);
 
+  private static final Duration CHECK = Duration.ofMillis(250);
+
   private final ClusterAccess cluster;
   private final WhileActive<TaskRelay.Parts> parts;
   private final String caller;
@@ -40,8 +42,20 @@ final class TaskPermission {
             });
   }
 
-  /** Why an open session must end now, if it must. */
-  Optional<String> withdrawal() {
+  /**
+   * Waits until an open session must end, and returns why. It needs a thread of its own, which a
+   * client cannot block by not reading.
+   */
+  String awaitWithdrawal() throws InterruptedException {
+    Optional<String> reason;
+    do {
+      Thread.sleep(CHECK);
+      reason = withdrawal();
+    } while (reason.isEmpty());
+    return reason.get();
+  }
+
+  private Optional<String> withdrawal() {
     if (!cluster.isManager(caller)) {
       return Optional.of(
           "node "
