@@ -7,7 +7,6 @@ import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.SignalHandler;
 import io.meshd.cli.command.TerminalMode;
-import io.meshd.cli.command.Terminals;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
@@ -16,11 +15,11 @@ import io.meshd.cli.http.ApiFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -30,26 +29,12 @@ import picocli.CommandLine.Option;
       "On a manager, the task may run on any node. Name it by its ID, as web.2, or by its service. The exact name of a container on this node comes first, and a prefix of an ID last."
     })
 public final class ContainerExec extends CliCommand {
-  @Option(
-      names = {"-i", "--interactive"},
-      description = "Keep STDIN open even if not attached")
-  boolean interactive;
-
-  @Option(
-      names = {"-t", "--tty"},
-      description = "Allocate a pseudo-TTY")
-  boolean tty;
+  @Mixin CommandFlags flags = new CommandFlags();
 
   @Option(
       names = {"-d", "--detach"},
       description = "Detached mode: run command in the background")
   boolean detach;
-
-  @Option(
-      names = {"-e", "--env"},
-      paramLabel = "list",
-      description = "Set environment variables")
-  List<EnvSpec> env = new ArrayList<>();
 
   @Option(
       names = {"-w", "--workdir"},
@@ -75,18 +60,18 @@ public final class ContainerExec extends CliCommand {
 
   @Override
   public int run() {
-    if (tty && interactive && !detach && !Terminals.isTerminal(0)) {
-      throw new Failure("the input device is not a TTY");
+    if (!detach) {
+      flags.checkTerminal();
     }
-    List<Integer> size = tty && !detach ? TerminalMode.size() : null;
+    List<Integer> size = flags.tty && !detach ? TerminalMode.size() : null;
     Mesh.ExecCreateRequest request =
         new Mesh.ExecCreateRequest(
-            interactive && !detach,
+            flags.interactive && !detach,
             !detach,
             !detach,
-            tty,
+            flags.tty,
             List.copyOf(arguments.subList(1, arguments.size())),
-            env.stream().map(EnvSpec::text).toList(),
+            flags.env.stream().map(EnvSpec::text).toList(),
             workdir,
             user,
             false,
@@ -102,23 +87,23 @@ public final class ContainerExec extends CliCommand {
                   request,
                   Mesh.IdResponse.class);
     } catch (ApiFailure e) {
-      return new ClusterExec(session(), tty && !detach, interactive && !detach)
+      return new ClusterExec(session(), flags.tty && !detach, flags.interactive && !detach)
           .run(argument(0), request, e);
     }
     String path = Paths.EXEC + "/" + ApiClient.encode(created.id());
-    Mesh.ExecStartRequest start = new Mesh.ExecStartRequest(detach, tty, size);
+    Mesh.ExecStartRequest start = new Mesh.ExecStartRequest(detach, flags.tty, size);
     if (detach) {
       api().call("POST", path + "/start", start);
       return 0;
     }
     try (SignalHandler _ =
-            tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(path)) : null;
+            flags.tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(path)) : null;
         UnixHttp.Answer answer = api().open("POST", path + "/start", start, true);
-        TerminalMode _ = tty && interactive ? TerminalMode.raw() : null) {
-      if (tty) {
+        TerminalMode _ = flags.tty && flags.interactive ? TerminalMode.raw() : null) {
+      if (flags.tty) {
         resize(path); // Engines before 23 ignore the size in the request
       }
-      if (interactive) {
+      if (flags.interactive) {
         sendInput(answer);
       }
       copyOutput(answer);
@@ -161,7 +146,7 @@ public final class ContainerExec extends CliCommand {
   }
 
   private void copyOutput(UnixHttp.Answer answer) throws IOException {
-    if (tty) {
+    if (flags.tty) {
       copy(answer.body());
       return;
     }

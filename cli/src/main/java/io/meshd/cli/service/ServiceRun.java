@@ -14,8 +14,8 @@ import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.SignalHandler;
 import io.meshd.cli.command.TaskWaits;
 import io.meshd.cli.command.TerminalMode;
-import io.meshd.cli.command.Terminals;
 import io.meshd.cli.container.ClusterExec;
+import io.meshd.cli.container.CommandFlags;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -45,21 +46,7 @@ public final class ServiceRun extends CliCommand {
   /** A longer wait for the container is explained. */
   private static final Duration SILENT_WAIT = Duration.ofSeconds(5);
 
-  @Option(
-      names = {"-i", "--interactive"},
-      description = "Pass standard input to the command")
-  boolean interactive;
-
-  @Option(
-      names = {"-t", "--tty"},
-      description = "Allocate a pseudo-TTY")
-  boolean tty;
-
-  @Option(
-      names = {"-e", "--env"},
-      paramLabel = "list",
-      description = "Set environment variables")
-  List<EnvSpec> env = new ArrayList<>();
+  @Mixin CommandFlags flags = new CommandFlags();
 
   @Option(
       names = "--image",
@@ -96,9 +83,7 @@ public final class ServiceRun extends CliCommand {
 
   @Override
   public int run() {
-    if (tty && interactive && !Terminals.isTerminal(0)) {
-      throw new Failure("the input device is not a TTY");
-    }
+    flags.checkTerminal();
     if (!compose && !(files.isEmpty() && envFiles.isEmpty())) {
       throw new Failure("--compose-file and --env-file need --compose");
     }
@@ -167,14 +152,14 @@ public final class ServiceRun extends CliCommand {
 
   private void setCommand(ObjectNode container) {
     SpecTree.put(container, "Args", arguments.subList(1, arguments.size()));
-    container.put("TTY", tty).put("OpenStdin", interactive);
+    container.put("TTY", flags.tty).put("OpenStdin", flags.interactive);
     List<String> variables = SpecTree.strings(container, "Env");
-    for (EnvSpec variable : env) {
+    for (EnvSpec variable : flags.env) {
       variables.removeIf(old -> new EnvSpec(old).key().equals(variable.key()));
       variables.add(variable.text().replace("{{", "{{\"{{\"}}")); // as with exec, no template
     }
     SpecTree.put(container, "Env", variables);
-    List<Integer> size = tty ? TerminalMode.size() : null;
+    List<Integer> size = flags.tty ? TerminalMode.size() : null;
     if (size != null) {
       SpecTree.child(container, "Labels")
           .put(OneOffs.CONSOLE_SIZE, size.getFirst() + "," + size.getLast());
@@ -226,7 +211,7 @@ public final class ServiceRun extends CliCommand {
     try (attached;
         SignalHandler _ = SignalHandler.failing(session().err(), advice)) {
       start(path, service);
-      return new ClusterExec(session(), tty, interactive).converse(attached);
+      return new ClusterExec(session(), flags.tty, flags.interactive).converse(attached);
     } catch (IOException _) {
       throw new Failure("the connection to the task's node was lost\n" + advice);
     }
