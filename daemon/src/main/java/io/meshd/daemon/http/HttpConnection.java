@@ -15,6 +15,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -199,6 +200,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // once, which must find no running exchange.
   void finish(NettyExchange exchange, Object last, boolean keep) {
     Channel channel = exchange.channel();
+    if (!channel.isOpen()) {
+      ReferenceCountUtil.release(last); // its event loop may have ended with the server
+      return;
+    }
     channel
         .eventLoop()
         .execute(

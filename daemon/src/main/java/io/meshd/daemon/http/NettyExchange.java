@@ -349,6 +349,9 @@ final class NettyExchange implements Exchange {
   }
 
   private RawStreams rawStreams(@Nullable DefaultHttpResponse response) {
+    if (!channel.isOpen()) { // its event loop may have ended with the server
+      throw new ApiException(400, "the connection is closed");
+    }
     RawStreams rawStreams = new RawStreams(channel, connection.gate(), this::disconnected);
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     channel.eventLoop().execute(() -> swapPipeline(response, rawStreams, done));

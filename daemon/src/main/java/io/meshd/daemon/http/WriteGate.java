@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.locks.Condition;
@@ -54,12 +55,21 @@ final class WriteGate {
 
   /** Sends a message without blocking; a failed write closes the connection. */
   void send(Object message) {
-    channel.writeAndFlush(message).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+    write(message, ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
   /** Closes the connection once everything queued is sent. */
   void end() {
-    channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    write(Unpooled.EMPTY_BUFFER, ChannelFutureListener.CLOSE);
+  }
+
+  /** A handler may outlast the server, whose event loops then reject every task with an error. */
+  private void write(Object message, ChannelFutureListener then) {
+    if (channel.isOpen()) {
+      channel.writeAndFlush(message).addListener(then);
+    } else {
+      ReferenceCountUtil.release(message);
+    }
   }
 
   /** Copies the caller's bytes, which may be reused after the write. */

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Paths;
 import io.meshd.daemon.http.Routes.Access;
@@ -25,6 +28,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +42,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(300)
 @Tag("root")
@@ -455,6 +462,47 @@ class ApiServerTest {
         assertEquals("bye", new String(http.in().readAllBytes(), StandardCharsets.UTF_8));
         sender.join();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void handlerThatOutlastsTheServerLogsNothing(boolean upgrades, boolean respondsInTime)
+      throws Exception {
+    CompletableFuture<Thread> handler = new CompletableFuture<>();
+    CountDownLatch closed = new CountDownLatch(1);
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/late",
+            e -> {
+              if (!respondsInTime) {
+                handler.complete(Thread.currentThread());
+                closed.await();
+              }
+              var _ = upgrades ? e.upgrade("text/plain").out() : e.stream(200, "text/plain");
+              handler.complete(Thread.currentThread());
+              closed.await();
+            });
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    try (RawHttpClient http = RawHttpClient.connect(socket)) {
+      http.send("POST /late HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+      Thread thread = handler.get();
+      server.close();
+      root.addAppender(lines);
+      closed.countDown();
+      thread.join();
+      assertEquals(
+          List.of(),
+          List.copyOf(lines.list).stream()
+              .filter(line -> line.getThreadName().equals(thread.getName()))
+              .toList());
+    } finally {
+      root.detachAppender(lines);
     }
   }
 
