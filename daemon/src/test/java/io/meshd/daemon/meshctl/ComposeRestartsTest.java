@@ -60,6 +60,26 @@ class ComposeRestartsTest extends ComposeOnSimulation {
   }
 
   @Test
+  void doctorNamesAServiceThatADeployHasLeftStoppedAndItsCommandStartsIt() {
+    String project =
+        """
+        migrate: {command: [run=%s]}
+        app: {command: [%s], depends_on: {migrate: {condition: service_completed_successfully}}}
+        """;
+    compose(project.formatted("1s", "v1")).orFail();
+    compose(project.formatted("100s", "v2"), "--timeout 40s").assertFails("stay stopped");
+    String command = "service update --label-rm meshd.compose.stopped-for s_app";
+    assertTrue(
+        findings().contains("a deploy has stopped it for the job s_migrate"), this::findings);
+    assertTrue(findings().contains("`meshctl " + command + "`"), this::findings);
+
+    meshctl(command);
+
+    assertEquals(List.of("v1"), runningScripts("s_app"));
+    assertFalse(findings().contains("s_app"), this::findings);
+  }
+
+  @Test
   void deployAfterAStartChangesNothing() {
     String project = "db: {command: [run=100s]}";
     compose(project).orFail();

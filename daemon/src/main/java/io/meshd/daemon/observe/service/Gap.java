@@ -22,7 +22,7 @@ record Gap(Kind kind, Instant since, String reason) {
   enum Kind {
     /** A task has failed, or its node has. */
     FAILED,
-    /** No node can take the task. */
+    /** No node can take the task, or a deploy has stopped the service. */
     BLOCKED,
     /** The previous task has not ended yet, or its node restarts meshd. */
     STOPPING,

@@ -6,6 +6,7 @@ import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -97,6 +98,15 @@ final class Replicas {
       gaps.clear(); // of surplus replicas
     } else if (gaps.isEmpty()) {
       gaps.add(withoutTask());
+    }
+    String stoppedFor = ComposeLabels.stoppedFor(service.spec());
+    if (stoppedFor != null) {
+      gaps.replaceAll(
+          gap ->
+              new Gap(
+                  Gap.Kind.BLOCKED,
+                  gap.since(),
+                  "a deploy has stopped it for the job " + stoppedFor));
     }
     boolean outage = ready == 0 && !job && canHaveClients();
     Comparator<Gap> order = Comparator.comparing(Gap::kind).thenComparing(Gap::reason);

@@ -5,6 +5,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -175,8 +176,12 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     }
   }
 
-  /** Names a container that stays stopped, or the constraints if they leave no node. */
+  /** Says how to start what stays stopped, or names the constraints if they leave no node. */
   private static String remedy(ServiceCondition condition, ClusterState state) {
+    if (ComposeLabels.stoppedFor(condition.service().spec()) != null) {
+      return "unless that deploy still runs, deploy its project again; or, if the job has not changed its data, start it unchanged with `meshctl service update --label-rm %s %s`"
+          .formatted(ComposeLabels.STOPPED_FOR, condition.service().name());
+    }
     TaskRecord stopped = condition.stopped();
     if (stopped != null) {
       return "it stays stopped until you run `docker start %s` on %s, or deploy its project again"
