@@ -163,9 +163,7 @@ record ExistingData(
       requireKeptVolumes(service, projects.keySet());
       if (service.hasOwnPlacement()) {
         PlannedService.written(service.spec)
-            .filter(
-                volume ->
-                    projects.containsKey(volume) && service.localNeeds.contains("volume " + volume))
+            .filter(volume -> projects.containsKey(volume) && service.localVolumes.contains(volume))
             .forEach(volume -> checkOwnPlacement(service, volume, projects));
       }
     }

@@ -105,7 +105,13 @@ record MountSettings(
       stack.label(options);
     }
     if (needsProjectNode(mount) && !service.hasDisposableData()) {
-      service.localNeeds.add("volume " + (declared.exists() ? name : "at " + target));
+      String need = "volume " + (declared.exists() ? name : "at " + target);
+      service.localNeeds.add(need);
+      if (declared.exists()) {
+        service.localVolumes.add(name);
+      } else {
+        service.anonymousNeeds.add(need);
+      }
     }
   }
 

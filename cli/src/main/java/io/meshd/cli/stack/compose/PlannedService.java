@@ -39,6 +39,12 @@ final class PlannedService {
   /** What it uses of one node, such as "volume shop_data". */
   final Set<String> localNeeds = new LinkedHashSet<>();
 
+  /** Those of {@link #localNeeds} that are anonymous volumes, which any node can make. */
+  final Set<String> anonymousNeeds = new LinkedHashSet<>();
+
+  /** The names of the volumes among {@link #localNeeds} that the file declares. */
+  final Set<String> localVolumes = new LinkedHashSet<>();
+
   /**
    * The VOLUMEs of its image for which the deploy has added a mount, unless they are disposable.
    */

@@ -144,7 +144,7 @@ final class ProjectNode {
               .formatted(nodeId, service.name));
     } else if (obstacle(node) != null) {
       service.file.refuse("its node %s %s".formatted(stack.hostname(nodeId), obstacle(node)));
-    } else if (service.localNeeds.stream().anyMatch(need -> !need.startsWith("volume at "))) {
+    } else if (!service.anonymousNeeds.containsAll(service.localNeeds)) {
       service.file.refuse(
           "it stays on %1$s since its conversion, but now needs %2$s of the project's node %3$s: to use those of %1$s, add the constraint node.hostname == %1$s"
               .formatted(
