@@ -3,6 +3,7 @@ package io.meshd.daemon.network.ingress;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -83,6 +84,20 @@ class VanishedPeerTest {
     assertEquals(
         download, pausedClient.client.socket().getInputStream().readNBytes(download).length);
     assertEquals(upload, pausedTask.server.socket().getInputStream().readNBytes(upload).length);
+  }
+
+  /** The kernel's first four retransmissions take three seconds, and the first one 200 ms. */
+  @Test
+  void peerIsNotCutBeforeSeveralAttemptsHaveFailed() throws Exception {
+    Ends ends = connect();
+    cutClient(ends);
+    long begun = System.nanoTime();
+    ends.server.write(ByteBuffer.allocate(1));
+
+    awaitOpenConnections(0);
+
+    Duration taken = Duration.ofNanos(System.nanoTime() - begun);
+    assertTrue(taken.toMillis() >= 2500, taken::toString);
   }
 
   /** No read shows the error of a socket after its FIN. In real time, keep-alive causes it. */

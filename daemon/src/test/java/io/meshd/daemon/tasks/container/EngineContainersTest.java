@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
 import io.meshd.api.settings.ComposeLabels;
@@ -89,10 +90,11 @@ class EngineContainersTest {
     kept.add(
         ComposeLabels.convertedVolumes(
             Map.of(ComposeLabels.CONVERTED + "s_db", "name,/data=" + volume)));
+    JsonNode container = Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", volume))));
+    assertTrue(kept.areIn(container), "before the name is saved");
     kept.save();
     KeptVolumes later = new KeptVolumes(folder);
-    assertTrue(
-        later.areIn(Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", volume))))));
+    assertTrue(later.areIn(container));
     assertFalse(
         later.areIn(
             Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", "b".repeat(64)))))));
