@@ -172,7 +172,7 @@ final class Convergence {
     Rollout.Verdict verdict = rollout.judge(clock.now());
     if (busy) {
       prospects.forgive();
-    } else if (converged || verdict.awaitedService().isPresent()) {
+    } else if (converged || rollout.awaitedService().isPresent()) {
       prospects.restartIdleTime();
     }
     String why = converged ? null : prospects.hopeless(rollout);

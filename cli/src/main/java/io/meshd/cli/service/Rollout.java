@@ -52,7 +52,7 @@ public record Rollout(
   /** A node's clock that is slower by this much lets a task that was long pending count as old. */
   private static final Duration CLOCK_ERROR = Duration.ofSeconds(30);
 
-  /** The leader's reason for a task or an update that the label wait-for holds back. */
+  /** How a leader of 0.8, which sends no {@code AwaitedService}, words a wait for a service. */
   private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
 
   public enum State {
@@ -65,10 +65,21 @@ public record Rollout(
    * @param proof how long the verdict must stay unchanged before it is final
    * @param taskIds the judged tasks. A restart changes them, so the {@code proof} time starts again
    */
-  public record Verdict(State state, String text, Duration proof, List<String> taskIds) {
-    public Optional<String> awaitedService() {
-      return AWAITS.matcher(text).results().map(match -> match.group(1)).findFirst();
+  public record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
+
+  /** The service for which the leader holds back this one's update or tasks. */
+  public Optional<String> awaitedService() {
+    if (service.time() != null) { // since 0.9
+      return Optional.ofNullable(service.awaitedService());
     }
+    Stream<String> ofTasks =
+        current.stream()
+            .filter(Rollout::isWanted)
+            .flatMap(task -> Stream.ofNullable(task.status().err()));
+    return Stream.concat(Stream.ofNullable(reason()), ofTasks)
+        .flatMap(text -> AWAITS.matcher(text).results())
+        .map(match -> match.group(1))
+        .findFirst();
   }
 
   /** The update of a global service leaves the tasks of paused nodes as they are. */

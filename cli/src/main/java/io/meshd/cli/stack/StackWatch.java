@@ -110,7 +110,7 @@ final class StackWatch {
     }
 
     Optional<String> awaited() {
-      return verdict.awaitedService();
+      return rollout.awaitedService();
     }
 
     String describe(String remark) {

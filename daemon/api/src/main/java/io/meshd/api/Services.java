@@ -679,6 +679,7 @@ public final class Services {
    * {@code GET /services} and {@code GET /services/{id}}.
    *
    * @param schedulingError why the leader keeps failing to create or change the service's tasks
+   * @param awaitedService the one for which the label wait-for holds back its update or tasks
    * @param time the leader's clock, RFC 3339; only with the query parameter {@code time}
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -696,6 +697,7 @@ public final class Services {
       @Extension @JsonProperty("SchedulingError") @Nullable String schedulingError,
       @Extension @JsonProperty("LocalVolumes") @Nullable ServiceVolumes localVolumes,
       @Extension @JsonProperty("Deploy") @Nullable Deploy deploy,
+      @Extension @JsonProperty("AwaitedService") @Nullable String awaitedService,
       @Extension @JsonProperty("Time") @Nullable String time) {}
 
   /**

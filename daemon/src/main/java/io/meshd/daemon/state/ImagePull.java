@@ -2,7 +2,6 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Services;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +30,10 @@ public record ImagePull(String image, boolean pending, @Nullable String error, S
 
   /** The {@link #failure} in the message of an update, or null. */
   public static @Nullable String failureIn(Services.@Nullable UpdateStatus update) {
-    String message = update == null ? "" : Objects.requireNonNullElse(update.message(), "");
-    int start = message.indexOf(FAILED);
-    return start < 0 ? null : message.substring(start);
+    UpdateObstacle obstacle = UpdateObstacle.of(update);
+    return obstacle != null && obstacle.kind() == UpdateObstacle.Kind.NO_IMAGE
+        ? obstacle.text()
+        : null;
   }
 
   /** The status without the details of a {@link #failure}, which quote the spec. */

@@ -1,17 +1,14 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FixedText;
-import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +26,6 @@ record HomeFit(
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
   private static final String UNFIT = FixedText.NO_FIT_WITH_DATA.text();
-
-  /** The part of an update's message that says why no task was stopped; null if it has none. */
-  static @Nullable String causeIn(Services.@Nullable UpdateStatus update) {
-    String message = update == null ? "" : Objects.requireNonNullElse(update.message(), "");
-    int start = message.indexOf(UNFIT);
-    return start < 0 ? ImagePull.failureIn(update) : message.substring(start);
-  }
 
   /** Why the slot's task must not stop now, or null. */
   @Nullable String obstacle(Slot slot) {

@@ -11,6 +11,7 @@ import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.UpdateObstacle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -163,7 +164,7 @@ final class RollingUpdate {
     if (progress != null
         || FixedText.UPDATE_AWAITS_SERVICE.matches(message)
         || FixedText.UPDATE_PULLS.matches(message)
-        || HomeFit.causeIn(shown) != null) {
+        || UpdateObstacle.of(shown) != null) {
       plan.explain(service, Objects.requireNonNullElse(progress, IN_PROGRESS));
     }
   }
@@ -412,8 +413,8 @@ final class RollingUpdate {
     }
     if (elapsed) {
       // No task has this error, so the message keeps it.
-      String obstacle = HomeFit.causeIn(update);
-      String cause = obstacle == null ? "" : "; the update failed because " + obstacle;
+      UpdateObstacle obstacle = UpdateObstacle.of(update);
+      String cause = obstacle == null ? "" : "; the update failed because " + obstacle.text();
       plan.updateStatus(
           service,
           service.rolledBack() ? UpdateState.ROLLBACK_COMPLETED : UpdateState.COMPLETED,

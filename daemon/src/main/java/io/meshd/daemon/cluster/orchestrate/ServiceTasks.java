@@ -71,7 +71,7 @@ final class ServiceTasks {
       Plan plan,
       TaskStarts starts,
       SourceChecks sources,
-      @Nullable String awaitedService) {
+      StartOrder.@Nullable Obstacle awaitedService) {
     this.state = writers.state();
     this.service = service;
     this.picker = picker;

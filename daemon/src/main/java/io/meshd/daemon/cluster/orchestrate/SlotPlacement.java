@@ -10,6 +10,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.UpdateObstacle;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.volume.LocalVolumes;
 import io.meshd.daemon.state.volume.SlotHold;
@@ -121,7 +122,7 @@ final class SlotPlacement {
                 && Constraint.of(newest.spec())
                     .equals(Constraint.of(service.spec().taskTemplate())))
             && service.updatePaused()
-            && HomeFit.causeIn(service.updateStatus()) != null
+            && UpdateObstacle.of(service.updateStatus()) != null
             && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA
             && mayRunAtHome(slot, newest)
         ? newest

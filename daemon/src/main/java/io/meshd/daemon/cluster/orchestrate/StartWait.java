@@ -36,17 +36,16 @@ final class StartWait {
   private final ServiceRecord service;
   private final Plan plan;
   private final UpdatedTasks updated;
-  private final @Nullable String obstacle;
+  private final StartOrder.@Nullable Obstacle obstacle;
   private @Nullable String ofUpdate;
   private boolean firstStart;
 
-  /** {@code obstacle}: as {@link StartOrder#obstacle} gives it. */
   StartWait(
       ClusterState state,
       ServiceRecord service,
       Plan plan,
       UpdatedTasks updated,
-      @Nullable String obstacle) {
+      StartOrder.@Nullable Obstacle obstacle) {
     this.state = state;
     this.service = service;
     this.plan = plan;
@@ -68,7 +67,7 @@ final class StartWait {
     ofUpdate =
         obstacle == null && changing && !wasSentInOrder() && !plan.hasPassed(endOfDeploy())
             ? names.getFirst() + ", in case the same deploy changes it"
-            : obstacle;
+            : obstacle == null ? null : obstacle.text();
     return changing || obstacle != null || RollingUpdate.active(service);
   }
 
@@ -92,10 +91,13 @@ final class StartWait {
 
   /** What the slot's next task gets in place of a node; null if it may start. */
   NodePicker.@Nullable Choice of(Slot slot) {
-    String why = firstStart ? ofUpdate : obstacle;
-    return why != null && (firstStart || (isInUpdate(slot) && !StartOrder.mayNeverEnd(why)))
-        ? new NodePicker.Choice("", FixedText.TASK_AWAITS_SERVICE.text(why))
-        : null;
+    String why =
+        firstStart
+            ? ofUpdate
+            : obstacle != null && !obstacle.mayNeverEnd() && isInUpdate(slot)
+                ? obstacle.text()
+                : null;
+    return why == null ? null : new NodePicker.Choice("", FixedText.TASK_AWAITS_SERVICE.text(why));
   }
 
   private boolean isInUpdate(Slot slot) {

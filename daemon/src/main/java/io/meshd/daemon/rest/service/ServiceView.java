@@ -9,6 +9,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.view.StartOrder;
 import io.meshd.daemon.state.volume.LocalVolumes;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,6 +72,7 @@ final class ServiceView {
         problems.getOrDefault(service.id(), problems.get("")),
         LocalVolumes.describe(state, service, now),
         mark == null ? null : new Services.Deploy(mark.id(), mark.version(), mark.current()),
+        StartOrder.awaited(state, service),
         null);
   }
 
@@ -90,6 +92,7 @@ final class ServiceView {
         view.schedulingError(),
         view.localVolumes(),
         view.deploy(),
+        view.awaitedService(),
         now);
   }
 

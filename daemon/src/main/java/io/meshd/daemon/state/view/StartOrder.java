@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.view;
 
 import io.meshd.api.Containers;
+import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds what a service with the label {@link WaitFor} waits for. Not thread-safe. */
@@ -28,6 +30,32 @@ public final class StartOrder {
           task ->
               task.running() && task.status().runsWell() ? List.of(task.serviceId()) : List.of());
 
+  /**
+   * @param text the awaited service's name, with the reason
+   * @param mayNeverEnd whether it is a {@link #mistake}
+   */
+  public record Obstacle(String text, boolean mayNeverEnd) {}
+
+  /** The service for which the leader holds back this one's update or tasks now, or null. */
+  public static @Nullable String awaited(ClusterState state, ServiceRecord service) {
+    if (WaitFor.of(service.spec()).isEmpty()) {
+      return null;
+    }
+    Services.UpdateStatus update = service.updateStatus();
+    Stream<String> ofTasks =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceId().equals(service.id()) && task.wanted() && waits(task))
+            .filter(service::isUpToDate)
+            .map(task -> FixedText.TASK_AWAITS_SERVICE.detailOf(task.status().err()));
+    String ofUpdate =
+        update == null ? null : FixedText.UPDATE_AWAITS_SERVICE.detailOf(update.waiting());
+    // These stored sentences have the text of an Obstacle, which begins with the name.
+    return Stream.concat(Stream.ofNullable(ofUpdate), ofTasks)
+        .map(text -> text.split("[ ,]", 2)[0])
+        .findFirst()
+        .orElse(null);
+  }
+
   /** Whether the task is held back until an awaited service is ready. */
   public static boolean waits(TaskRecord task) {
     return task.nodeId().isEmpty() && FixedText.TASK_AWAITS_SERVICE.matches(task.status().err());
@@ -37,31 +65,29 @@ public final class StartOrder {
    * The first awaited service without a healthy task that will stay, with the reason; null if there
    * is none.
    */
-  public @Nullable String obstacle(ClusterState state, ServiceRecord service) {
+  public @Nullable Obstacle obstacle(ClusterState state, ServiceRecord service) {
     List<String> unready =
         WaitFor.of(service.spec()).stream().filter(name -> !isReady(state, name)).toList();
     if (unready.isEmpty()) {
       return WaitFor.of(service.spec()).stream()
           .flatMap(name -> find(state, name).stream())
           .filter(target -> isAboutToRestart(state, target) && !leadsTo(state, target, service))
-          .map(target -> target.name() + " to be updated")
+          .map(target -> new Obstacle(target.name() + " to be updated", false))
           .findFirst()
           .orElse(null);
     }
     String first = unready.getFirst();
     return unready.stream()
         .flatMap(name -> mistake(state, service, name).stream())
+        .map(text -> new Obstacle(text, true))
         .findFirst()
         .orElse(
-            first
-                + (lacksHealthCheck(state, first)
-                    ? " to run (its spec has no health check)"
-                    : " to be healthy"));
-  }
-
-  /** Whether an {@link #obstacle} is a {@link #mistake}. */
-  public static boolean mayNeverEnd(String obstacle) {
-    return obstacle.contains(", which ");
+            new Obstacle(
+                first
+                    + (lacksHealthCheck(state, first)
+                        ? " to run (its spec has no health check)"
+                        : " to be healthy"),
+                false));
   }
 
   private boolean isAboutToRestart(ClusterState state, ServiceRecord target) {

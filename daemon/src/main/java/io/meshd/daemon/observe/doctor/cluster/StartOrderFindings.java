@@ -52,15 +52,15 @@ public final class StartOrderFindings {
       boolean held =
           heldJobs.contains(service.id())
               || (update != null && FixedText.UPDATE_AWAITS_SERVICE.matches(update.message()));
-      String obstacle = held ? order.obstacle(state, service) : null;
+      StartOrder.Obstacle obstacle = held ? order.obstacle(state, service) : null;
       if (obstacle != null) {
         notes
             .about(service)
             .warning(
                 FindingCode.WAITS_FOR_SERVICE,
                 "the new tasks of service %s wait for service %s"
-                    .formatted(service.name(), obstacle),
-                StartOrder.mayNeverEnd(obstacle)
+                    .formatted(service.name(), obstacle.text()),
+                obstacle.mayNeverEnd()
                     ? "correct that service or the label " + WaitFor.KEY
                     : "start that service, or remove the label " + WaitFor.KEY);
       }
