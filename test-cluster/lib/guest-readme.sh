@@ -30,9 +30,12 @@ upgrade_scenario() {
   step open_connections n2 n3
   step upgrade_workers
   step check_open_connections
-  step convert_project
+  step deploy_with_secret
   step check_readme_services
   step check_client_address
+  step reboot_guest EPYC-Milan
+  step check_kept_container
+  step check_readme_services
 }
 
 # --- helpers -------------------------------------------------------------------------------------
@@ -215,11 +218,27 @@ upgrade_workers() {
   [ "$(running_tasks)" = "$before" ] || die "the upgrade replaced tasks:"$'\n'"$before"$'\nbecame\n'"$(running_tasks)"
 }
 
-# As the release notes ask of a project of 0.7.
-convert_project() {
+# The project's first deploy after the upgrade gives Redis a secret, whose source is on no disk.
+deploy_with_secret() {
   local before after
+  SECRET=secret-$RANDOM-$RANDOM
+  guest 'cat >/root/secret.yaml' <<'END'
+services: {cache: {secrets: [password]}}
+secrets: {password: {environment: PASSWORD}}
+END
   before=$(running_tasks | grep shop_cache)
-  guest 'cd /mnt && meshctl stack deploy --compose --convert shop'
+  guest "cd /mnt && PASSWORD=$SECRET meshctl stack deploy --compose -c compose.yaml -c /root/secret.yaml shop"
   after=$(running_tasks | grep shop_cache)
   [[ $after != "$before" && ${after#* } = "${before#* }" ]] || die "expected a new task on the same node: $before became $after"
+  CACHE_CONTAINER=$(guest docker ps -q --filter name=shop_cache)
+  guest "docker exec $CACHE_CONTAINER sh -c 'hostname -i >/before-reboot'"
+}
+
+# Redis runs in the same container, with its file, its address and its secret.
+check_kept_container() {
+  eventually services_have_replicas
+  prints "$CACHE_CONTAINER" guest docker ps -q --filter name=shop_cache
+  prints "$SECRET" guest docker exec "$CACHE_CONTAINER" cat /run/secrets/password
+  guest "docker exec $CACHE_CONTAINER sh -c 'hostname -i | cmp - /before-reboot'"
+  prints 'exit 1' guest "grep -rlF $SECRET /var/lib/meshd /var/lib/docker/containers; echo exit \$?"
 }
