@@ -79,6 +79,13 @@ class ComposeRestartsTest extends ComposeOnSimulation {
     assertFalse(findings().contains("s_app"), this::findings);
   }
 
+  @ParameterizedTest
+  @CsvSource({"stop-first, true", "start-first, false"})
+  void serviceWhoseRollbackStartsFirstIsNotPlain(String order, boolean plain) {
+    compose("db: {deploy: {rollback_config: {order: %s}}}".formatted(order)).orFail();
+    assertEquals(plain, onlyTask().keepsContainer());
+  }
+
   @Test
   void deployAfterAStartChangesNothing() {
     String project = "db: {command: [run=100s]}";
