@@ -53,10 +53,4 @@ final class PortForwardErrorsTest {
       assertFails("cannot listen on 127.0.0.1:" + port + ": Address already in use", port + ":80");
     }
   }
-
-  @Test
-  void saysThatTheManagerIsTooOld() {
-    daemon.answer("POST /mesh/v1/tasks/db/port-forward", 404, "{\"message\":\"page not found\"}");
-    assertFails("meshd at " + daemon.host() + " is too old for port-forward", ":80");
-  }
 }

@@ -1,14 +1,21 @@
 package io.meshd.daemon;
 
 import static java.util.Objects.requireNonNull;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.control.TestManager;
 import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.InProcessTransport;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.state.machine.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,14 +52,43 @@ class ReleasedDataTest {
     assertOpens(); // the first start may have converted files
   }
 
+  /** The node has skipped all versions in between. */
+  @ParameterizedTest
+  @MethodSource("releases")
+  void continuesTheLogInTheCurrentFormat(String release) throws Exception {
+    unzip(Path.of("src/test/resources/released/data-" + release + ".zip"));
+    StateMachine machine = new StateMachine();
+    try (AtomixLog log = openLog(machine)) {
+      RaftProposer proposer = new RaftProposer(log, machine::state);
+      await().until(proposer::confirm);
+      String nodeId = machine.state().nodes().keySet().iterator().next();
+      proposer.commit(
+          new Command.DescribeNode(TestCluster.AT, nodeId, TestManager.description("n")));
+      proposer.commit(TestCluster.createService("s", TestCluster.spec("new", 0)));
+    }
+
+    StateMachine again = new StateMachine();
+    openLog(again).close();
+
+    assertEquals(3, again.state().services().size());
+    assertEquals(StateCodec.digest(machine.state()), StateCodec.digest(again.state()));
+    assertEquals(CommandFormat.CURRENT, requireNonNull(again.state().cluster()).logFormat());
+  }
+
+  private AtomixLog openLog(StateMachine machine) throws IOException {
+    IdentityStore identities = new IdentityStore(dataDir);
+    String nodeId = requireNonNull(identities.load()).nodeId();
+    AtomixLog.Settings settings =
+        AtomixLog.Settings.of(dataDir.resolve("raft"), identities.dataKeys());
+    return AtomixLog.open(
+        settings, new InProcessTransport(nodeId), machine, new AtomixLog.Start.Again());
+  }
+
   private void assertOpens() throws IOException {
     IdentityStore identities = new IdentityStore(dataDir);
     String nodeId = requireNonNull(identities.load()).nodeId();
     StateMachine machine = new StateMachine();
-    AtomixLog.Settings settings =
-        AtomixLog.Settings.of(dataDir.resolve("raft"), identities.dataKeys());
-    AtomixLog.open(settings, new InProcessTransport(nodeId), machine, new AtomixLog.Start.Again())
-        .close();
+    openLog(machine).close();
     ClusterState cached = new StateFiles(dataDir, runDir).load(identities.dataKeys(), nodeId);
 
     for (ClusterState state : List.of(machine.state(), cached)) {

@@ -6,10 +6,7 @@ package io.meshd.dataplane;
  * not wait behind bulk flows.
  */
 public final class LightTraffic {
-  /**
-   * The UDP source port of the light loop. The other loops, and all loops of older versions, use
-   * higher ports.
-   */
+  /** The UDP source port of the light loop. The other loops use higher ports. */
   public static final int SOURCE_PORT = 65_400;
 
   /**

@@ -68,10 +68,7 @@ public final class PlannedPorts {
   private static Checkup examine(Session session, String query) {
     for (String path : List.of(Paths.DOCTOR, Paths.LOCAL_DOCTOR)) {
       try {
-        Checkup checkup = session.api().get(path + query, Checkup.class);
-        if (checkup.hasOnly("firewall")) {
-          return checkup;
-        }
+        return session.api().get(path + query, Checkup.class);
       } catch (ApiFailure _) {
         // The nodes are reported as not checked.
       }

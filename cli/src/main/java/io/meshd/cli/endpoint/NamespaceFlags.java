@@ -51,9 +51,7 @@ public final class NamespaceFlags {
     try {
       api.call("POST", endpoint + "/wait", null);
     } catch (ApiFailure e) {
-      if (e.notFound()) {
-        return; // a daemon of an earlier version has no such route
-      }
+
       api.call("DELETE", endpoint, null);
       throw e;
     }

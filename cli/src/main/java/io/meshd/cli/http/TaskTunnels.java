@@ -119,15 +119,7 @@ public final class TaskTunnels {
 
   private UnixHttp.Answer open(@Nullable Integer port) {
     String path = Paths.MESH + "/tasks/" + ApiClient.encode(task) + "/port-forward";
-    try {
-      return api.open("POST", path, new Mesh.PortForwardRequest(port), true);
-    } catch (ApiFailure e) {
-      if (e.notFound() && e.text().endsWith("page not found")) {
-        throw new Failure(
-            "meshd at %s is too old for port-forward: upgrade it".formatted(api.host()));
-      }
-      throw e;
-    }
+    return api.open("POST", path, new Mesh.PortForwardRequest(port), true);
   }
 
   private static void close(UnixHttp.Answer tunnel) {

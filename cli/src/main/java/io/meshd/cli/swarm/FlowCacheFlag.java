@@ -34,14 +34,6 @@ final class FlowCacheFlag {
     return Map.of(FlowCacheSetting.FIELD, value);
   }
 
-  /** A leader of 0.6 ignores the field. */
-  void requireStored(ApiClient api) {
-    if (FlowCacheSetting.KERNEL.equals(value)
-        && !SwarmSpecEdit.load(api).root().has(FlowCacheSetting.FIELD)) {
-      throw new Failure("--flow-cache has not changed: upgrade meshd on all managers first");
-    }
-  }
-
   /** Names the nodes that do not run with the value, and what they need. */
   void printRemainingSteps(ApiClient api, PrintStream out) {
     if (value == null) {
@@ -65,9 +57,7 @@ final class FlowCacheFlag {
   }
 
   private static String step(String running) {
-    if (running.isEmpty()) {
-      return "These nodes ignore the setting until you upgrade meshd";
-    }
+
     return running.endsWith(FlowCacheSetting.OWN)
         ? "These nodes keep the flow-cache of their meshd.yaml"
         : "Run `systemctl reload meshd` on these nodes, one at a time";

@@ -115,7 +115,7 @@ public final class SwarmInit extends CliCommand {
     if (autolock) {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));
     }
-    flowCache.requireStored(api());
+
     return 0;
   }
 

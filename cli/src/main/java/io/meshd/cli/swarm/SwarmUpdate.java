@@ -70,17 +70,12 @@ public final class SwarmUpdate extends CliCommand {
       spec.root().put(Swarm.VOLUME_WAIT, wait.nanos());
     }
     spec.send("");
-    // A leader of 0.7 ignores the field.
-    if (wait != null
-        && wait.nanos() > 0
-        && !SwarmSpecEdit.load(api()).root().has(Swarm.VOLUME_WAIT)) {
-      throw new Failure("--volume-wait has not changed: upgrade meshd on all managers first");
-    }
+
     out().println("Swarm updated.");
     if (!hadAutolock && spec.hasAutolock()) {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));
     }
-    flowCache.requireStored(api());
+
     flowCache.printRemainingSteps(api(), out());
     return 0;
   }

@@ -31,8 +31,7 @@ public final class Checkups {
    * @param node hostname of the node that is healthy or needs the action
    * @param check one word, such as vxlan
    * @param code the word of a {@link FindingCode}, perhaps of a later version's
-   * @param subject kind and name of what the finding is about, such as service/web or node/n2;
-   *     empty from a node with 0.4
+   * @param subject kind and name of what the finding is about, such as service/web or node/n2
    * @param ports the published ports that are concerned, such as 8080/tcp; mostly empty
    * @param count the number of equal findings for which this one stands; its text is the first's
    * @param mend what to do about it; null when there is nothing to do
@@ -49,7 +48,7 @@ public final class Checkups {
       @JsonProperty("Text") String text,
       @JsonProperty("Mend") @Nullable String mend) {
 
-    /** For reading JSON; it fills in the fields that 0.4 lacks. Checks use {@link #of}. */
+    /** For reading JSON; it fills in absent fields. Checks use {@link #of}. */
     public Finding {
       code = Objects.requireNonNullElse(code, FindingCode.UNKNOWN.word());
       subject = Objects.requireNonNullElse(subject, "");
@@ -90,12 +89,8 @@ public final class Checkups {
    * @param findings at least one for each check on each node
    */
   public record Checkup(
-      @JsonProperty("Nodes") List<String> nodes, @JsonProperty("Findings") List<Finding> findings) {
-    /** Whether no other check was run. Version 0.3 runs all when it is asked for one. */
-    public boolean hasOnly(String check) {
-      return findings.stream().allMatch(finding -> finding.check().equals(check));
-    }
-  }
+      @JsonProperty("Nodes") List<String> nodes,
+      @JsonProperty("Findings") List<Finding> findings) {}
 
   /**
    * Answer of {@code /mesh/v1/local/time}, by which nodes compare clocks and test large answers.
@@ -103,7 +98,7 @@ public final class Checkups {
    * @param unixMillis clock of the answering node
    * @param seen address that the request came from
    * @param padding as many characters as the request asked for
-   * @param leaderless whether the node knows no leader; absent from 0.4
+   * @param leaderless whether the node knows no leader
    */
   public record Time(
       @JsonProperty("UnixMillis") long unixMillis,

@@ -13,14 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class DryRuns {
   /**
    * A field in the body of a secret or config: the size in bytes of the content for which its
-   * {@code Data} stands. It is no field of the call, because managers of 0.4 ignore unknown ones
-   * only there.
+   * {@code Data} stands.
    */
   public static final String DATA_SIZE = "DataSize";
 
-  /**
-   * The path of a call that updates the service which its body names. Managers of 0.6 refuse it.
-   */
+  /** The path of a call that updates the service which its body names. */
   public static final String UPDATE_SERVICE = Paths.SERVICES + "/update";
 
   /** The path of a call that removes the service which its body names. */

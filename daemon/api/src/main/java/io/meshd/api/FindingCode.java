@@ -6,11 +6,12 @@ package io.meshd.api;
  */
 public enum FindingCode implements ApiEnum {
   OK("The check passed"),
-  UNKNOWN("The finding comes from a node with 0.4, which has no codes"),
+  UNKNOWN("The finding has no code"),
   CHECK_FAILED("The check itself could not be completed"),
 
   // Nodes and the network between them
   NODE_NOT_READY("A node responds, but its status is not Ready"),
+  NODE_TOO_OLD("A node runs a meshd that is older than the previous release"),
   NODE_UNREACHABLE("The leader cannot reach a node"),
   NODE_DROPPED_OUT("A node stopped responding within the last day"),
   NODE_FLAPPING("A node has stopped responding three times within an hour"),

@@ -45,12 +45,10 @@ public final class FindingGroups {
 
   private record Key(String check, Result result, String code, String subject) {}
 
-  /** What several nodes say about themselves is equal too. 0.4 has only texts to go by. */
+  /** What several nodes say about themselves is equal too. */
   private static Key key(Finding finding) {
     String subject = finding.subject();
-    if (finding.is(FindingCode.UNKNOWN)) {
-      subject = finding.text().replaceAll("[0-9]+", "");
-    } else if (subject.equals(Finding.subjectOf(finding.node()))) {
+    if (subject.equals(Finding.subjectOf(finding.node()))) {
       subject = "";
     }
     return new Key(finding.check(), finding.result(), finding.code(), subject);

@@ -8,7 +8,7 @@ public final class FlowCacheSetting {
   public static final String KERNEL = "kernel";
   public static final String OFF = "off";
 
-  /** The engine label with the value that a node's daemon runs with. Nodes of 0.6 lack it. */
+  /** The engine label with the value that a node's daemon runs with. */
   public static final String LABEL = "meshd.flow-cache";
 
   /** Follows the label's value if the node's own configuration has chosen it. */

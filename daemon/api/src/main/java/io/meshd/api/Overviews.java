@@ -30,8 +30,7 @@ public final class Overviews {
    * @param stateVersion version of the state that it was made from
    * @param edges one for each pair of nodes that know each other
    * @param events newest first
-   * @param denied the latest denials by policies and allow-lists, newest first; null up to version
-   *     0.3
+   * @param denied the latest denials by policies and allow-lists, newest first
    * @param findings what is wrong or worth knowing, the worst first; null up to version 0.8
    * @param staleMillis age of the state on a manager without a leader; null if it has one
    */
@@ -52,7 +51,7 @@ public final class Overviews {
       @JsonProperty("StaleMillis") @Nullable Long staleMillis) {}
 
   /**
-   * Who talks to whom; null up to version 0.5.
+   * Who talks to whom.
    *
    * @param missing why a node's links are missing or incomplete, by hostname
    */
@@ -65,7 +64,7 @@ public final class Overviews {
    *
    * @param from a service, a container or a published port such as 8080/tcp
    * @param verdict allowed, failing (refused or unanswered), denied or audited
-   * @param ports the lowest few, such as 80/tcp; null up to version 0.6
+   * @param ports the lowest few, such as 80/tcp
    * @param open connections and UDP flows; null if unknown
    * @param perSecond new ones, in about the last ten seconds; null if unknown
    */
@@ -300,9 +299,8 @@ public final class Overviews {
   /**
    * {@code GET /mesh/v1/local/reading}: what a node reports to a manager about itself.
    *
-   * @param holders node IDs by floating address, as this node sees them; null up to version 0.3
+   * @param holders node IDs by floating address, as this node sees them
    * @param denied as in {@link Overview}
-   * @param links null up to version 0.5
    * @param observed null up to version 0.8
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -369,8 +367,7 @@ public final class Overviews {
 
   /**
    * @param bound false when another program holds the port
-   * @param problem why a bound port with backends reaches no task; null if it does, and up to
-   *     version 0.4
+   * @param problem why a bound port with backends reaches no task; null if it does
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record PortReading(

@@ -48,7 +48,7 @@ public final class SpecOutline {
         null, null, tty, null, null, null, null, null, null, null, null, null, null, null);
   }
 
-  /** Only a task's own node needs node-local networks, and earlier versions do not know them. */
+  /** Only a task's own node needs node-local networks. */
   private static @Nullable List<NetworkAttachmentConfig> withoutNodeLocal(
       @Nullable List<NetworkAttachmentConfig> networks) {
     return networks == null

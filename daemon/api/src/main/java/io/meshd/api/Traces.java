@@ -177,8 +177,7 @@ public final class Traces {
       implements Question {}
 
   /**
-   * Asks whether a server in a task listens on a port. Nodes of earlier versions refuse the
-   * question.
+   * Asks whether a server in a task listens on a port.
    *
    * @param protocol tcp or udp
    * @param destination of the packet; null for an address on the node's own bridge
@@ -190,7 +189,7 @@ public final class Traces {
       @JsonProperty("Destination") @Nullable String destination)
       implements Question {}
 
-  /** Asks from which address a task sends to a destination. Nodes of 0.3 refuse the question. */
+  /** Asks from which address a task sends to a destination. */
   public record Egress(
       @JsonProperty("TaskID") String taskId, @JsonProperty("Destination") String destination)
       implements Question {}
@@ -247,8 +246,7 @@ public final class Traces {
    * @param neighbor MAC address that answered for the next hop
    * @param service the service whose virtual IP was the destination
    * @param pathMtu largest IPv4 packet to the VTEP, in bytes; 0 without a VTEP, or when unknown
-   * @param pathAnswers whether the VTEP answers probes on VXLAN's port; null without a VTEP, or
-   *     from nodes of earlier versions
+   * @param pathAnswers whether the VTEP answers probes on VXLAN's port; null without a VTEP
    * @param pathLoss share of the last 64 probes that were lost, 0 to 1; null when unknown
    * @param pathLostPorts the UDP source ports that the path loses; null if none is known
    * @param answered counter's name, when the switch itself answered the packet

@@ -113,10 +113,7 @@ public final class AtomixLog implements ReplicatedLog {
       Duration electionTimeout,
       Duration heartbeat,
       Duration proposalLimit) {
-    /**
-     * The election timeout outlasts the pauses and slow syncs of throttled machines. The heartbeat
-     * suits followers with 0.5, which wait only 800 ms.
-     */
+    /** The election timeout outlasts the pauses and slow syncs of throttled machines. */
     public static Settings of(Path directory, DataKeys keys) {
       return new Settings(
           directory,

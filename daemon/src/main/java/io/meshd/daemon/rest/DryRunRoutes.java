@@ -163,7 +163,7 @@ final class DryRunRoutes {
     public Outcome propose(Command command) {
       int agreed = CommandFormat.agreed(state());
       if (command.format() > agreed) {
-        return CommandFormat.tooNew(command.format(), agreed);
+        return CommandFormat.tooNew(command.format(), state());
       }
       StateGrowth.Admission admission = growth.admit(state(), command);
       growth.release(admission);

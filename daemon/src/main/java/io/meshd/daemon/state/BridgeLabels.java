@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The engine labels by which a node describes its bridges. Nodes before 0.5 have none. */
+/** The engine labels by which a node describes its bridges. */
 public final class BridgeLabels {
   /**
    * The bridges' IPv4 subnets that overlap the cluster's address pools, with commas between them.

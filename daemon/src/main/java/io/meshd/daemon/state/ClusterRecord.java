@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * @param terms see {@link History}; null for none
  * @param userChange the last since the first term; null for none, and in the state that workers
  *     receive, whom most changes do not concern
+ * @param logFormat the highest {@link CommandFormat} of an applied entry; null before {@link
+ *     CommandFormat#RECORDED_FORMAT}
  */
 public record ClusterRecord(
     String id,
@@ -57,7 +59,8 @@ public record ClusterRecord(
     long keysVersion,
     @Nullable SwarmSettings settings,
     @Nullable List<History.Term> terms,
-    @Nullable UserChange userChange) {
+    @Nullable UserChange userChange,
+    @Nullable Integer logFormat) {
   /** 90 days, as Swarm. */
   public static final long DEFAULT_CERT_EXPIRY = Duration.ofDays(90).toNanos();
 
@@ -126,6 +129,12 @@ public record ClusterRecord(
     return edit.build();
   }
 
+  public ClusterRecord withLogFormat(int format) {
+    Edit edit = new Edit();
+    edit.logFormat = format;
+    return edit.build();
+  }
+
   /** The fields of the next record that may change, by name. */
   public final class Edit {
     private long version = ClusterRecord.this.version;
@@ -133,6 +142,7 @@ public record ClusterRecord(
     private long keysVersion = ClusterRecord.this.keysVersion;
     private @Nullable List<History.Term> terms = ClusterRecord.this.terms;
     private @Nullable UserChange userChange = ClusterRecord.this.userChange;
+    private @Nullable Integer logFormat = ClusterRecord.this.logFormat;
     public String workerToken = ClusterRecord.this.workerToken;
     public String managerToken = ClusterRecord.this.managerToken;
     public int taskHistoryLimit = ClusterRecord.this.taskHistoryLimit;
@@ -180,7 +190,8 @@ public record ClusterRecord(
           keysVersion,
           settings,
           terms,
-          userChange);
+          userChange,
+          logFormat);
     }
   }
 }

@@ -1,14 +1,17 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.Nodes;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.raft.ReplicatedLog;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Numbers the formats of log entries: one more for every command, field or meaning added after the
  * first release. Each manager announces the highest format that it knows in its description. The
- * lowest of these is the agreed format.
+ * lowest of these is the agreed format. A worker below the {@link VersionFloor} also keeps the
+ * cluster from beginning a new one.
  *
  * <p>This makes it safe to upgrade managers one after the other. Every manager refuses an entry
  * above the agreed format, even one that it cannot read: the rule needs only the number and the
@@ -110,29 +113,14 @@ public final class CommandFormat {
   /** Floating addresses that are closed for other ports than their own. */
   static final int EXCLUSIVE_ADDRESSES = 13;
 
-  /** Nodes whose drains have a timeout of their own, in place of the grace period. */
-  public static final int DRAIN_TIMEOUT = 13;
-
-  /** Nodes that name the interfaces of their endpoints. */
-  public static final int ENDPOINT_INTERFACES = 11;
-
-  /** Nodes that name the containers on a node-local network. */
-  public static final int CONTAINER_SURVEY = 13;
-
   /** Nodes that are gone get no addresses, and abandoned ones give theirs back. */
   public static final int GONE_NODES = 14;
 
   /** Tasks that report their listening ports while one replaces the other. */
   public static final int LISTENERS = 14;
 
-  /** Nodes that run commands in their tasks for a manager, and report what the tasks use. */
-  public static final int EXEC_AND_STATS = 14;
-
   /** Secrets and configs that take over the name of another. */
   public static final int REPLACED_PAYLOADS = 14;
-
-  /** Leaders that let a service wait for others. */
-  public static final int START_ORDER = 14;
 
   /** The nodes of the slots' local volumes. */
   public static final int VOLUME_HOMES = 15;
@@ -151,9 +139,6 @@ public final class CommandFormat {
 
   /** Tasks with Compose's life cycle, which report their health apart from their state. */
   public static final int COMPOSE_LIFE_CYCLE = 16;
-
-  /** Nodes that connect a manager's user to a port of their tasks. */
-  public static final int PORT_FORWARD = 16;
 
   /** Nodes that say what their mounts hold, and the rules that keep a slot with such data. */
   public static final int NODE_DATA = 16;
@@ -182,6 +167,9 @@ public final class CommandFormat {
   /** The tasks of {@code service run}, and nodes that attach a manager's user to them. */
   public static final int ONE_OFF_TASKS = 17;
 
+  /** Clusters that record the format of their log in the state. */
+  public static final int RECORDED_FORMAT = 17;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = HELD_SLOTS;
 
@@ -206,12 +194,33 @@ public final class CommandFormat {
         : FIRST;
   }
 
-  /** The highest format that all managers know; unbounded while there are no managers. */
+  /**
+   * The format that the cluster uses: that of {@link #ofManagers}, unless a node below the {@link
+   * VersionFloor} blocks it. A format that the log already has stays, also if a worker is
+   * downgraded.
+   */
   public static int agreed(ClusterState state) {
-    return agreed(state.nodes().values());
+    int managers = ofManagers(state.nodes().values());
+    ClusterRecord cluster = state.cluster();
+    Integer used = cluster == null ? null : cluster.logFormat();
+    int allowed = Math.max(VersionFloor.FORMAT, used == null ? FIRST : used);
+    return managers > allowed
+            && managers != Integer.MAX_VALUE
+            && state.nodes().values().stream().anyMatch(NodeRecord::belowVersionFloor)
+        ? allowed
+        : managers;
   }
 
-  public static int agreed(Iterable<NodeRecord> nodes) {
+  /** Whether a manager is below the {@link VersionFloor}. */
+  public static boolean hasTooOldManager(ClusterState state) {
+    return ofManagers(state.nodes().values()) < VersionFloor.FORMAT;
+  }
+
+  /**
+   * The highest format that all managers know; unbounded while there are no managers. The state
+   * machine uses only this, because the floor differs between versions.
+   */
+  public static int ofManagers(Iterable<NodeRecord> nodes) {
     int lowest = Integer.MAX_VALUE;
     for (NodeRecord node : nodes) {
       if (node.manager()) {
@@ -219,6 +228,27 @@ public final class CommandFormat {
       }
     }
     return lowest;
+  }
+
+  /** Refuses a change above the {@link #agreed} format. */
+  public static Outcome.Refused tooNew(int format, ClusterState state) {
+    int managers = ofManagers(state.nodes().values());
+    if (format > managers) {
+      return tooNew(format, managers);
+    }
+    return new Outcome.Refused(
+        Outcome.Reason.FAILED_PRECONDITION,
+        "this change requires Raft log format %s, but meshd on %s is older than %s: upgrade it there, or remove the node"
+            .formatted(format, tooOldNodes(state), VersionFloor.RELEASE));
+  }
+
+  /** The hostnames of the nodes below the {@link VersionFloor}, for a message. */
+  public static String tooOldNodes(ClusterState state) {
+    return state.nodes().values().stream()
+        .filter(NodeRecord::belowVersionFloor)
+        .map(NodeRecord::hostname)
+        .sorted()
+        .collect(Collectors.joining(", "));
   }
 
   /** Refuses a change that some managers could not apply. */
@@ -246,7 +276,7 @@ public final class CommandFormat {
 
   /** Refuses a manager that does not know every format that the managers may have written. */
   public static void requireManager(Iterable<NodeRecord> nodes, Nodes.NodeDescription description) {
-    int agreed = agreed(nodes);
+    int agreed = ofManagers(nodes);
     int own = of(description);
     if (agreed != Integer.MAX_VALUE && own < agreed) {
       throw Refusal.precondition(

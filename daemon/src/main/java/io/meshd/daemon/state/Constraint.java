@@ -89,15 +89,10 @@ public record Constraint(String key, boolean equal, String value) {
     if (node == null || ServiceSpecs.global(service.spec()) || allowStay(service, task, node)) {
       return false;
     }
-    boolean meetsOwn = allMatch(of(task.spec()), node);
-    if (node.excludedAfter(service)) {
-      // The node's change may have excluded only tasks of another service. If this service has an
-      // open update, that update replaces the task.
-      return meetsOwn && service.hasOpenUpdate();
-    }
-    // Managers of an earlier version do not record when a node was changed. This is
-    // checked last, because the check goes through all nodes.
-    return meetsOwn || CommandFormat.agreed(state) >= CommandFormat.NODE_EXCLUSION;
+    // The node's change may have excluded only tasks of another service. If this service has an
+    // open update, that update replaces the task.
+    return !node.excludedAfter(service)
+        || (allMatch(of(task.spec()), node) && service.hasOpenUpdate());
   }
 
   /** The constraints of a task template, as written. */

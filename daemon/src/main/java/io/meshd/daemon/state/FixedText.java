@@ -19,7 +19,7 @@ public enum FixedText implements Sentence {
   /** The reason of a rollback that a user asked for; the leader names the failed task instead. */
   ROLLBACK_BY_USER("manually requested rollback"),
   ADDRESS_GONE("no interface has the node's address %s"),
-  /** Leaders up to 0.5 compare this response to a request for a log. */
+
   TASK_NOT_HERE("task %s is not on this node"),
   NODE_REMOVED("%s was removed from swarm"),
   /** In an {@link Outcome}, whose reason is the same for a second ingress network. */

@@ -35,7 +35,7 @@ public record History(List<Term> terms, long version) {
    */
   public record Term(String id, long after, @Nullable String forcedAt) {}
 
-  /** {@code term}: empty if the state has none, or if the node that names it runs 0.4. */
+  /** {@code term}: empty if the state has none. */
   public record Position(String term, long version) {}
 
   /** The last change that a user asked for: its version, and its time as RFC 3339. */

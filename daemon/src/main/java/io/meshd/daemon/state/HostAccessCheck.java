@@ -77,9 +77,7 @@ public final class HostAccessCheck {
   }
 
   public static boolean allows(NodeRecord node, Services.TaskSpec task) {
-    return !forbidsPrivileged(node, task)
-        && !forbidsDevice(node, task)
-        && (!DiscoverySocket.isUsedBy(task) || node.knows(CommandFormat.DISCOVERY_SOCKET));
+    return !forbidsPrivileged(node, task) && !forbidsDevice(node, task);
   }
 
   private static HostPermissions permissions(NodeRecord node) {
@@ -87,7 +85,7 @@ public final class HostAccessCheck {
     return HostPermissions.of(engine == null ? null : engine.labels());
   }
 
-  static boolean isUsedBy(Services.TaskSpec task) {
+  private static boolean isUsedBy(Services.TaskSpec task) {
     return privileged(task) || !devices(task).isEmpty() || shmSize(task) != 0;
   }
 

@@ -5,6 +5,7 @@ import io.meshd.api.ApiVersion;
 import io.meshd.api.Availability;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
+import io.meshd.api.VersionFloor;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -172,15 +173,15 @@ public record NodeRecord(
     return CommandFormat.of(description) >= format;
   }
 
+  /** Whether the node's meshd is below the {@link VersionFloor}. */
+  public boolean belowVersionFloor() {
+    return !knows(VersionFloor.FORMAT);
+  }
+
   /** Whether the node has an Engine that is too old for a feature. */
   public boolean lacks(EngineFeature feature) {
     String api = engineLabels().get(DOCKER);
     return api != null && ApiVersion.isBefore(api, feature.apiVersion());
-  }
-
-  /** Whether the node's meshd can have endpoints on the network. */
-  public boolean supports(NetworkRecord network) {
-    return network.moreSubnets() == null || knows(CommandFormat.SUBNETS);
   }
 
   /** Whether a change of the node has excluded tasks since the last change of a service. */

@@ -27,14 +27,6 @@ public final class ServiceSpecs {
         || mounts(task).stream().anyMatch(mount -> mount.imageOptions() != null);
   }
 
-  /** Whether the task has such options, options of interfaces, or node-local networks. */
-  static boolean hasEngineOptions(Services.TaskSpec task) {
-    return hasSwapOrImageOptions(task)
-        || !nodeLocalNetworks(task).isEmpty()
-        || EngineFeature.ENDPOINT_SYSCTLS.isUsedBy(task)
-        || EngineFeature.INTERFACE_NAMES.isUsedBy(task);
-  }
-
   public static List<Containers.Mount> mounts(Services.TaskSpec task) {
     Services.ContainerSpec container = task.containerSpec();
     return container == null || container.mounts() == null ? List.of() : container.mounts();

@@ -8,12 +8,8 @@ import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
-import io.meshd.api.settings.DisposableData;
-import io.meshd.api.settings.LabelKeys;
-import io.meshd.api.settings.WaitFor;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -28,29 +24,22 @@ import org.jspecify.annotations.Nullable;
  * @param values the setting's values in a spec; null for a field that is not set
  * @param name names the setting in the error about a node that is too old
  * @param isRule whether every node has to enforce a value
- * @param isUsedBy whether a task's node has to know the setting
  */
 public record SpecGate<V>(
     int format,
     Function<ServiceSpec, Stream<@Nullable V>> values,
     String name,
-    Predicate<V> isRule,
-    Predicate<TaskSpec> isUsedBy) {
+    Predicate<V> isRule) {
 
   private static final List<SpecGate<?>> ALL =
       newestFirst(
           ofSpec(CommandFormat.CONTAINERS, ServiceSpecs::container),
-          ofTask(CommandFormat.PAYLOADS, PayloadReference::any)
-              .onTasksNode("secrets and configs", PayloadReference::any),
+          ofTask(CommandFormat.PAYLOADS, PayloadReference::any),
           ofSpec(CommandFormat.JOBS, ServiceSpecs::job),
-          ofSpec(CommandFormat.HOST_NETWORK, ServiceSpecs::namesHostNetwork)
-              .onTasksNode("services on the host network", ServiceSpecs::onHostNetwork),
+          ofSpec(CommandFormat.HOST_NETWORK, ServiceSpecs::namesHostNetwork),
           ofTask(
               CommandFormat.GENERIC_RESOURCES, task -> !GenericResources.reserved(task).isEmpty()),
-          ofTask(CommandFormat.SWAP_AND_IMAGE_OPTIONS, ServiceSpecs::hasSwapOrImageOptions)
-              .onTasksNode(
-                  "swap settings, image mounts, interface options and node-local networks",
-                  ServiceSpecs::hasEngineOptions),
+          ofTask(CommandFormat.SWAP_AND_IMAGE_OPTIONS, ServiceSpecs::hasSwapOrImageOptions),
           ofPort(
                   CommandFormat.ACCESS_AND_ADDRESSES,
                   port -> port.allow() == null ? null : List.of(publishedPort(port), port.allow()))
@@ -62,18 +51,15 @@ public record SpecGate<V>(
           ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::routes)
               .onAllNodes("a route", _ -> true),
           ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::addresses),
-          ofTask(CommandFormat.ACCESS_AND_ADDRESSES, task -> HostAccessCheck.host(task) != null)
-              .onTasksNode("devices, privileged and shm-size", HostAccessCheck::isUsedBy),
-          ofTask(CommandFormat.DISCOVERY_SOCKET, DiscoverySocket::isUsedBy)
-              .onTasksNode(DiscoverySocket.KEY, DiscoverySocket::isUsedBy),
+          ofTask(CommandFormat.ACCESS_AND_ADDRESSES, task -> HostAccessCheck.host(task) != null),
+          ofTask(CommandFormat.DISCOVERY_SOCKET, DiscoverySocket::isUsedBy),
           ofEndpoint(CommandFormat.PUBLISH_NETWORK, EndpointSpec::publishNetwork),
           // On all nodes, so that a downgraded one is drained: it would ignore edits of the list.
           ofEndpoint(
                   CommandFormat.RESTRICTED_EGRESS,
                   endpoint -> endpoint.policy() == null ? null : endpoint.policy().allowTo())
               .onAllNodes("an allow-to list", _ -> true),
-          ofTask(CommandFormat.RESTRICTED_EGRESS, task -> task.restrictedEgress() != null)
-              .onTasksNode("allow-to", TaskSpec::hasRestrictedEgress),
+          ofTask(CommandFormat.RESTRICTED_EGRESS, task -> task.restrictedEgress() != null),
           ofPort(
                   CommandFormat.STAND_IN_ADDRESSES,
                   port -> ServiceSpecs.preservesStrictly(port) ? publishedPort(port) : null)
@@ -82,9 +68,6 @@ public record SpecGate<V>(
               CommandFormat.INGRESS_SOURCE,
               port ->
                   IngressSource.OVERLAY.equals(port.clientAddress()) ? publishedPort(port) : null),
-          // Old log entries may have any label, so LABELS has the managers' part of this gate.
-          ofTask(CommandFormat.COMPOSE_LIFE_CYCLE, _ -> false)
-              .onTasksNode("Compose's life cycle", ComposeLabels::isUsedBy),
           ofEndpoint(
               CommandFormat.SITES,
               endpoint -> endpoint.balancing() == null ? null : endpoint.balancing().preferSame()),
@@ -94,23 +77,10 @@ public record SpecGate<V>(
   /** The labels of services that the leader reads, and that have no field in the spec. */
   private static final List<Label<ServiceSpec>> LABELS =
       List.of(
-          new Label<>(CommandFormat.START_ORDER, WaitFor.KEY, spec -> !WaitFor.of(spec).isEmpty()),
-          new Label<>(
-              CommandFormat.NODE_DATA,
-              DisposableData.KEY,
-              spec -> DisposableData.isSet(spec.labels())),
-          new Label<>(
-              CommandFormat.COMPOSE_LIFE_CYCLE,
-              ComposeLabels.PLAIN,
-              spec -> ComposeLabels.isPlain(spec.taskTemplate())),
           new Label<>(
               CommandFormat.COMPOSE_ORDER,
               ComposeLabels.STOPPED_FOR,
               spec -> ComposeLabels.stoppedFor(spec) != null));
-
-  /** The label of secrets and configs. It needs its format only when the content changes. */
-  public static final Label<Map<String, String>> REPLACEABLE =
-      new Label<>(CommandFormat.REPLACED_PAYLOADS, LabelKeys.REPLACEABLE, LabelKeys::isReplaceable);
 
   /**
    * A label that an older manager would store and ignore. The API refuses it until all managers
@@ -138,11 +108,6 @@ public record SpecGate<V>(
         .filter(label -> label.isSet.test(spec) && (old == null || !label.isSet.test(old)));
   }
 
-  /** The newest setting that a task's node must know; null for none. */
-  public static @Nullable SpecGate<?> newestOf(TaskSpec task) {
-    return ALL.stream().filter(gate -> gate.isUsedBy.test(task)).findFirst().orElse(null);
-  }
-
   public static List<Rule> rulesOf(ServiceSpec spec) {
     return ALL.stream().flatMap(gate -> gate.rules(spec)).toList();
   }
@@ -155,7 +120,7 @@ public record SpecGate<V>(
   }
 
   private SpecGate(int format, Function<ServiceSpec, Stream<@Nullable V>> values) {
-    this(format, values, "", _ -> false, _ -> false);
+    this(format, values, "", _ -> false);
   }
 
   private static List<SpecGate<?>> newestFirst(SpecGate<?>... gates) {
@@ -180,10 +145,6 @@ public record SpecGate<V>(
   }
 
   private SpecGate<V> onAllNodes(String words, Predicate<V> when) {
-    return new SpecGate<>(format, values, words, when, isUsedBy);
-  }
-
-  private SpecGate<V> onTasksNode(String words, Predicate<TaskSpec> when) {
-    return new SpecGate<>(format, values, words, isRule, when);
+    return new SpecGate<>(format, values, words, when);
   }
 }

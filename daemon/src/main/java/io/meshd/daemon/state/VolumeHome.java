@@ -116,13 +116,7 @@ public record VolumeHome(
   public VolumeHome knownTo(int format) {
     return format >= CommandFormat.HELD_SLOTS
         ? this
-        : new VolumeHome(
-            nodeId,
-            left,
-            releasedTask,
-            format >= CommandFormat.NODE_DATA ? mounts : null,
-            null,
-            null);
+        : new VolumeHome(nodeId, left, releasedTask, mounts, null, null);
   }
 
   /** On another node, for a slot that leaves nothing behind. */

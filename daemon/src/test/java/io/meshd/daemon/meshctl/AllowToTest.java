@@ -2,7 +2,6 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
@@ -11,7 +10,6 @@ import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.template.TaskTemplates;
-import io.meshd.daemon.state.view.NodeSecrets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -124,19 +122,25 @@ class AllowToTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void taskDoesNotGetTheVariableThatManagersOfVersion08Add() {
+    givenEngine28(2);
+    givenService("web", "--network net --label " + LIST + "none", "v1");
+    Services.TaskSpec spec = task().spec();
+    List<String> env = List.of("A=1", "io.meshd.allow-to={{needsNewerMeshd}}");
+    Services.TaskSpec sent = spec.with(spec.containerSpec().withEnv(env), spec.runtime());
+
+    Services.TaskSpec filled = new TaskTemplates(task(), machine.state()).fill(sent);
+
+    assertEquals(List.of("A=1"), filled.containerSpec().env());
+  }
+
+  @Test
   void olderWorkerRunsNoSuchTask() {
     givenEngine28(2);
     describeNode(2, "meshd.log-format", "14");
     run(CREATE + "none --network net image").assertFails("too old on host2");
-    describeNode(2, "meshd.log-format", "15");
+    describeNode(2, "meshd.log-format", "16");
     givenService("web", "--network net --label " + LIST + "none", "v1");
-
-    TaskRecord sent =
-        Objects.requireNonNull(NodeSecrets.of(machine.state(), "n2").tasks().get(task().id()));
-    TaskTemplates templates = new TaskTemplates(sent, machine.state());
-    assertEquals(List.of(), templates.fill(sent.spec()).containerSpec().env());
-    Services.TaskSpec withoutNewField = sent.spec().withRestrictedEgress(false);
-    assertThrows(IllegalArgumentException.class, () -> templates.fill(withoutNewField));
 
     describeNode(2, "meshd.log-format", "14");
     pass(60);

@@ -12,7 +12,6 @@ import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.observe.doctor.cluster.ComposeFindings;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -395,19 +394,11 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
-  void serviceBesideAnOldNodeWarnsOfANewImageUntilADeployReplacesItsTasks() {
+  void anyNodeBelowTheVersionFloorStopsADeploy() {
     givenImages();
     describeNode(3, "meshd.log-format", "15");
-    compose("{web: {scale: 3}, other: {scale: 2}}").orFail();
-    assertEquals("1/1/1", spread("s_web"));
-    assertTrue(warningsOfNewImage("s_other").contains("it is empty in each new task"));
 
-    describeNode(3, "meshd.log-format", "" + CommandFormat.CURRENT);
-    List<String> tasks = running("s_web");
-    compose("web: {scale: 3}").orFail();
-    assertEquals(tasks, running("s_web"));
-    compose("web: {scale: 3, command: [v2]}").orFail();
-    assertTrue(keepsVolumes("s_web"));
+    assertUnchangedAfter(() -> compose("web: {scale: 3}").assertFails("upgrade meshd on host3"));
   }
 
   @Test

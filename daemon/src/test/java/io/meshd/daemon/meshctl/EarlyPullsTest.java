@@ -113,16 +113,6 @@ class EarlyPullsTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void nodeOfAnEarlierVersionIsNotAsked() {
-    describeNode(2, "meshd.log-format", "14");
-    givenService("web", "--constraint node.hostname==host2", "");
-    simulation.pulls = (_, _) -> TaskScript.parse("start=never");
-    meshctl(UPDATE);
-    pass(10);
-    assertEquals("update completed", status());
-  }
-
-  @Test
   void onlyTheAskedNodeGetsTheLoginAndDoesNotStoreIt() {
     givenService("web", "", "");
     simulation.pulls = (_, _) -> TaskScript.parse("start=10s");

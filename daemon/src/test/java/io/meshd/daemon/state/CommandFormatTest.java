@@ -149,18 +149,12 @@ class CommandFormatTest {
   }
 
   @Test
-  void olderManagersLearnOnlyThatTaskStarts() {
+  void openPortsNeedTheirFormat() {
     TaskRecord.Status opening =
         new TaskRecord.Status(
             TaskState.STARTING, AT, null, null, 7, null, null, null, null, List.of("80/tcp"));
     Command.Report report = new Command.Report("t", opening);
     assertEquals(6, new Command.ReportTasks(AT, List.of(report)).format());
-    manager("m1", 5);
-    Command.Report known = report.knownTo(machine.state());
-    assertEquals(1, new Command.ReportTasks(AT, List.of(known)).format());
-    assertEquals(TaskState.STARTING, known.status().shown());
-    manager("m1", 6);
-    assertEquals(report, report.knownTo(machine.state()));
   }
 
   /** An earlier manager would reach another state. */

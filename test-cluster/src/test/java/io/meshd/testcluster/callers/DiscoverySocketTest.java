@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tasks with {@code io.meshd.socket=discovery} on the worker n2, which has {@code task-socket:
- * engine}. The long form adds Traefik, Prometheus and meshd 0.6.
+ * engine}. The long form adds Traefik and Prometheus.
  */
 @Scenario
 class DiscoverySocketTest {
@@ -277,35 +277,6 @@ class DiscoverySocketTest {
     JsonNode response = Json.MAPPER.readTree(cluster.sh("client", "curl -fsSm 60 " + url));
     return new TreeSet<>(
         response.findValues("discoveredLabels").stream().map(JsonNode::toString).toList());
-  }
-
-  /** Without a manager, nobody takes the task away before the worker restarts it. */
-  @Test
-  @Order(8)
-  @LongTier
-  void downgradedWorkerCannotStartTheTask() throws IOException, InterruptedException {
-    assertEquals(
-        0, cluster.startScript(cluster.state().resolve("built"), "lib/released", "0.6").waitFor());
-    create("late", "--restart-delay 1s -l " + LABEL + " " + MOUNT + "/var/run/docker.sock");
-    Task task = services.awaitTask("late");
-    cluster.script("stop", "--replaced", "n1").orFail();
-    cluster.script("stop", "--replaced", "n2").orFail();
-    cluster.startReleased("n2", "0.6");
-    cluster.engine("n2", "kill", task.name() + "." + task.id()).orFail();
-    String stored = "find /var/lib/meshd -name " + task.id() + ".json -exec cat {} +";
-    await().until(() -> cluster.sh("n2", stored), file -> file.contains("mount type unknown"));
-
-    cluster.start("n1");
-    awaitError("late", "meshd too old for io.meshd.socket");
-    assertEquals("", cluster.engine("n2", "ps", "-qf", "name=late").orFail());
-    create("plain", MOUNT + "/var/run/docker.sock");
-    services.awaitConverged("plain");
-
-    cluster.script("stop", "--replaced", "n2").orFail();
-    cluster.start("n2");
-    socket = socketOf(services.awaitTask("late"));
-    assertEquals("200", status("/services"));
-    assertEquals("403", status("/info"));
   }
 
   /** Like each task, the second client has its own PID namespace. */

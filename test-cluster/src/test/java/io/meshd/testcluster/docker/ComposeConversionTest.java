@@ -120,7 +120,7 @@ class ComposeConversionTest {
                     "true",
                     project.sh(
                         "meshctl node inspect -f '{{ne (index .Description.Engine.Labels \"meshd.log-format\") \"15\"}}' n1")));
-    assertSays(project.deploy("n1", "--convert"), 1, "cannot check the containers on n2");
+    assertSays(project.deploy("n1", "--convert"), 1, "upgrade meshd on n2");
     assertNewProjectIsRefused("late", "n2");
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * Docker's client, meshctl and curl on another host use the API over TCP of n1. In the long form n1
- * has a Docker Engine, and forwards to a leader of 0.4.
+ * has a Docker Engine, and forwards to a leader of the previous release.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TcpClientsTest {
@@ -37,7 +37,7 @@ class TcpClientsTest {
   @BeforeAll
   void start() throws IOException {
     if (LONG) {
-      cluster.startReleased("n2", "0.4");
+      cluster.startReleased("n2", "previous");
     }
     Files.writeString(cluster.state().resolve("flags"), UserCertificates.FLAGS);
     cluster.start("n1");

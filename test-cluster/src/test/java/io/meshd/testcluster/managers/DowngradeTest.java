@@ -4,19 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A worker goes back to the previous release, with containers that the current one has started. */
 class DowngradeTest {
   private static final int PORT = 8080;
-
-  /** The last release that ignores {@code allow-to}. */
-  private static final String WITHOUT_ALLOW_TO = "0.6";
 
   @Test
   void workersContainersKeepTheirNamesAndTraffic() throws Exception {
@@ -45,41 +40,6 @@ class DowngradeTest {
       assertEquals(List.of(tasks.getLast()), services.all("back"));
       assertEquals(process, process(cluster, tasks.getLast()));
       assertRefusesMoveToWorker(cluster);
-    }
-  }
-
-  @Test
-  @LongTier
-  void releasedWorkerStartsNoTaskWithAllowTo() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), WITHOUT_ALLOW_TO, 1, 1, false)) {
-      Cluster cluster = nodes.cluster();
-      ServiceCommands services = new ServiceCommands(cluster);
-      String released = workersVersion(cluster);
-      nodes.upgrade("n1", "n2");
-      await().until(() -> !workersVersion(cluster).equals(released));
-      cluster.sh("n2", "mkdir -m 777 /run/starts");
-      List<String> options =
-          List.of("--user=nobody", "--constraint=node.hostname==n2", "--restart-delay=1s");
-      String script = "echo >>/run/starts/%s; until rm /run/starts/end-%1$s; do sleep 0.1; done";
-      services.create("free", options, "sh", "-c", script.formatted("free"));
-      services.create(
-          "jail",
-          Stream.concat(options.stream(), Stream.of("--label=io.meshd.allow-to=none")).toList(),
-          "sh",
-          "-c",
-          script.formatted("jail"));
-
-      // Without a leader nobody drains the worker, and it restarts tasks by itself.
-      cluster.stop("n1");
-      cluster.script("stop", "--replaced", "n2").orFail();
-      cluster.startReleased("n2", WITHOUT_ALLOW_TO);
-      for (String starts : List.of("2", "3")) {
-        cluster.sh("n2", "touch /run/starts/end-jail /run/starts/end-free");
-        await().until(() -> cluster.sh("n2", "wc -l </run/starts/free"), starts::equals);
-      }
-      cluster.start("n1");
-      await().until(() -> cluster.meshctl("n1", "node", "ls").out().contains("Drain"));
-      assertEquals("1", cluster.sh("n2", "wc -l </run/starts/jail"));
     }
   }
 

@@ -30,7 +30,7 @@ class OneHistoryTest {
       List<String> workers = List.of("n3", "n4");
       ServiceCommands services = new ServiceCommands(cluster);
       cluster.stop("n4");
-      cluster.startReleased("n4", "0.4");
+      cluster.startReleased("n4", "previous");
       whileOff(cluster, managers, "cp -a data snapshot");
       for (int i = 0; i < 10; i++) {
         cluster.createNetwork("lost" + i);

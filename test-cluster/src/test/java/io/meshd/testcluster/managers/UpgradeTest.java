@@ -4,12 +4,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Version;
+import io.meshd.api.VersionFloor;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Requests;
-import io.meshd.testcluster.peer.SourceAddresses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Upgrades clusters of released versions to the current meshd. Everything that users made stays as
- * it was, no task is replaced, and the released meshctl still works.
+ * it was, no task is replaced, and the previous release's meshctl still works.
  *
  * <p>With {@code -Dmeshd.long=true} there are containers, forty more services and a worker that is
  * upgraded first, and each mix of old and new daemons runs for a minute. The tests need the
@@ -47,41 +48,32 @@ class UpgradeTest {
 
   @Test
   @LongTier
-  void opensDataOfFirstRelease() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.1", 1, 1, false)) {
+  void singleNodeSkipsAllVersionsSinceTheFirst() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.1", 1, 0, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       workload.record();
-      nodes.upgrade("n1", "n2");
+
+      nodes.upgrade("n1");
+
       workload.assertUnchanged();
-      workload.assertReleasedMeshctlWorks();
+      workload.assertServicesCanChange();
     }
   }
 
   @Test
   @LongTier
-  void opensDataOfSecondReleaseAndRefusesRulesUntilAllNodesAreUpgraded() throws Exception {
+  void opensDataOfSecondRelease() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.2", 1, 1, true)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       // 0.2 accepts a template with a missing label. Such a service must go on running.
       addPayloadsAndFinishedTasks(nodes, workload, "data-{{.Service.Labels.missing}}");
       workload.record();
-      String[] createWithRule =
-          ("service create -d --name guarded --replicas 0 --network plain --runtime process"
-                  + " --label io.meshd.allow-from=none true")
-              .split(" ", -1);
 
-      nodes.upgrade("n1");
-      // A node reports its new version a moment after its start.
-      await()
-          .until(
-              () -> nodes.cluster().meshctl("n1", createWithRule).err(),
-              error -> error.contains("meshd is too old on n2:"));
+      nodes.upgrade("n1", "n2");
 
-      nodes.upgrade("n2");
       workload.assertUnchanged();
       assertOldTasksKeepPayloads(nodes, "all-new");
-      workload.assertReleasedMeshctlWorks();
-      await().untilAsserted(() -> nodes.cluster().meshctl("n1", createWithRule).orFail());
+      workload.assertServicesCanChange();
     }
   }
 
@@ -98,46 +90,7 @@ class UpgradeTest {
       workload.assertUnchanged();
       rules.assertEnforced();
       assertOldTasksKeepPayloads(nodes, "all-new");
-      workload.assertReleasedMeshctlWorks();
-    }
-  }
-
-  /** The task's node is upgraded last. Its switch takes a client's stand-in, but not a node's. */
-  @Test
-  @LongTier
-  void outsiderReachesTaskOnThirdReleaseWithStandIn() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.3", 1, 1, false)) {
-      Cluster cluster = nodes.cluster();
-      nodes.upgrade("n1");
-      new ServiceCommands(cluster)
-          .create(
-              "sources",
-              List.of(
-                  "--constraint",
-                  "node.hostname==n2",
-                  "-p",
-                  "published=8060,target=80,client-address=preserve"),
-              ServiceCommands.program(SourceAddresses.class, "answer", "80"));
-      String[] ask =
-          ServiceCommands.program(
-              SourceAddresses.class, "ask", Cluster.address("n1"), "8060", "1020");
-      String[] strict =
-          "service update -d --publish-add published=8061,target=81,client-address=preserve-strict sources"
-              .split(" ", -1);
-      String first = "10[.]99[.]0[.]254\n24[0-7][.].*\n";
-      await()
-          .until(
-              () -> cluster.run("client", ask).out(), seen -> seen.matches(first + "10[.]0[.].*"));
-      await()
-          .until(
-              () -> cluster.meshctl("n1", strict).err(), error -> error.contains("too old on n2"));
-
-      nodes.upgrade("n2");
-      await().untilAsserted(() -> cluster.meshctl("n1", strict).orFail());
-      await()
-          .until(
-              () -> cluster.run("client", ask).out(),
-              seen -> seen.contains("248.0.0.1") && !seen.contains("\n10.0."));
+      workload.assertServicesCanChange();
     }
   }
 
@@ -168,6 +121,45 @@ class UpgradeTest {
           .until(
               () -> cluster.meshctl("n1", "doctor").out(),
               out -> !out.isEmpty() && !out.contains(advice));
+    }
+  }
+
+  @Test
+  void nodeBelowTheVersionFloorBlocksTheNewFormatAndCannotJoinAgain() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.7", 1, 1, false)) {
+      Cluster cluster = nodes.cluster();
+      ServiceCommands services = new ServiceCommands(cluster);
+      services.startIdle("old", "--constraint", "node.hostname==n2");
+      Task task = services.awaitTask("old");
+      String[] newFeature = {"swarm", "update", "--volume-wait", "unlimited"};
+
+      nodes.upgrade("n1");
+
+      String tooOld = "is older than " + VersionFloor.RELEASE;
+      await()
+          .until(
+              () -> cluster.meshctl("n1", newFeature).err(),
+              error -> error.contains("n2 " + tooOld));
+      await()
+          .until(
+              () -> cluster.meshctl("n1", "doctor").out().lines().toList(),
+              lines ->
+                  lines.stream().anyMatch(line -> line.startsWith("n2") && line.contains(tooOld)));
+      assertEquals(List.of(task), services.all("old"));
+
+      nodes.released("n2", "swarm", "leave");
+      cluster.sh("n1", "meshctl node rm --force n2");
+      cluster.meshctl("n1", newFeature).orFail();
+
+      String token = cluster.sh("n1", "meshctl swarm join-token -q worker").strip();
+      String join =
+          "%s swarm join --advertise-addr %s --token %s %s:2377"
+              .formatted(
+                  nodes.releasedCommand(), Cluster.address("n2"), token, Cluster.address("n1"));
+      String error = cluster.run("n2", "sh", "-c", join).err();
+      assertTrue(error.matches("(?s).*meshd 0[.]7\\S* on n2 is too old to join.*"), error);
+      assertTrue(error.contains("install the package of meshd " + Version.TEXT), error);
+      assertEquals("n1", cluster.sh("n1", "meshctl node ls --format {{.Hostname}}").strip());
     }
   }
 

@@ -32,6 +32,10 @@ final class UpgradeWorkload {
   private final ReleasedCluster nodes;
   private final Cluster cluster;
   private final ServiceCommands services;
+
+  /** The node with a label and an endpoint. */
+  private final String other;
+
   private Set<String> recordedLines = Set.of();
   private Set<String> recordedTasks = Set.of();
   private String recordedOutput = "";
@@ -41,8 +45,9 @@ final class UpgradeWorkload {
     this.nodes = nodes;
     this.cluster = nodes.cluster();
     this.services = new ServiceCommands(cluster);
+    this.other = nodes.nodes().size() > 1 ? "n2" : "n1";
     // 0.1 refuses an update if the node's status has changed since it was read.
-    await().untilAsserted(() -> released("node update --label-add rack=a n2"));
+    await().untilAsserted(() -> released("node update --label-add rack=a " + other));
     released("network create --driver overlay --subnet 10.77.0.0/24 --label team=red plain");
     released("network create --driver overlay --opt encrypted secret");
     released("network create --driver overlay --ipv6 --attachable six");
@@ -60,8 +65,8 @@ final class UpgradeWorkload {
     }
     services.awaitConverged("web", "pair");
     released("service update -d --label-add tier=front web");
-    cluster.sh("n2", "ip netns add box && ip -n box link set lo up");
-    nodes.released("n2", "endpoint", "attach", "--network", "six", "--netns", "/run/netns/box");
+    cluster.sh(other, "ip netns add box && ip -n box link set lo up");
+    nodes.released(other, "endpoint", "attach", "--network", "six", "--netns", "/run/netns/box");
     nodes.nodes().forEach(node -> cluster.awaitPage(node, PORT));
   }
 
@@ -101,6 +106,12 @@ final class UpgradeWorkload {
     assertNetworksWork();
   }
 
+  /** A node reports its new version a moment after its start, and services change only then. */
+  void assertServicesCanChange() {
+    await().untilAsserted(() -> cluster.meshctl("n1", "service", "scale", "-d", "web=5").orFail());
+    services.awaitRunning("web", 5);
+  }
+
   /** Asserts that the released meshctl prints the same, and can still change a service. */
   void assertReleasedMeshctlWorks() throws Exception {
     await().untilAsserted(() -> assertEquals(recordedOutput, releasedOutput()));
@@ -114,7 +125,7 @@ final class UpgradeWorkload {
     return String.join(
         "\n",
         released("service ls"),
-        nodes.released("n2", "endpoint", "ls"),
+        nodes.released(other, "endpoint", "ls"),
         released(
             "network inspect plain secret six --format",
             "{{.Id}} {{json .IPAM}} {{json .Options}} {{json .Labels}}"));

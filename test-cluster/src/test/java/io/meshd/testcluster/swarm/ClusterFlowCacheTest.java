@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.io.IOException;
@@ -141,17 +140,5 @@ class ClusterFlowCacheTest {
     reload("n2");
     awaitRunningWith("n2", "off,own");
     assertTrue(choose("kernel").contains("meshd.yaml: n2"));
-  }
-
-  @Test
-  @Order(5)
-  @LongTier
-  void workerOfVersion06IgnoresIt() {
-    cluster.sh("n2", "rm /etc/meshd/meshd.yaml");
-    cluster.stop("n2");
-    cluster.startReleased("n2", "0.6");
-    awaitOutput("n1", "meshctl swarm update --flow-cache kernel", "until you upgrade meshd: n2");
-    services.update("web", "--force");
-    cluster.awaitPage("n1", 8080);
   }
 }

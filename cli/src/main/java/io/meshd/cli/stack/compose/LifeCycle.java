@@ -2,6 +2,7 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.VersionFloor;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.stack.plan.NodeVersions;
 import java.nio.charset.StandardCharsets;
@@ -23,9 +24,6 @@ import java.util.stream.Collectors;
  */
 final class LifeCycle {
 
-  /** The log format of the first meshd that knows {@link ComposeLabels#KEEP_VOLUMES}. */
-  private static final int KEEPS_VOLUMES = 16;
-
   private final ExistingStack stack;
 
   LifeCycle(ExistingStack stack) {
@@ -38,15 +36,15 @@ final class LifeCycle {
         stack.nodes().values().stream()
             .filter(
                 one ->
-                    !NodeVersions.isCurrent(one)
-                        && (NodeVersions.isManager(one) || one.id().equals(node.id())))
+                    NodeVersions.blocks(one)
+                        || (one.id().equals(node.id()) && !NodeVersions.isCurrent(one)))
             .map(one -> one.description().hostname())
             .sorted()
             .toList();
     if (!tooOld.isEmpty()) {
       report.refuse(
-          "the managers and the project's node need this version: upgrade meshd on %s, or deploy with the older meshctl"
-              .formatted(String.join(", ", tooOld)));
+          "the managers and the project's node need this version, and other nodes at least %s: upgrade meshd on %s, or deploy with the older meshctl"
+              .formatted(VersionFloor.RELEASE, String.join(", ", tooOld)));
       report.throwErrors();
     }
   }
@@ -131,15 +129,12 @@ final class LifeCycle {
     }
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));
-    service.mayKeepVolumes =
-        stack.nodes().values().stream().allMatch(one -> NodeVersions.knows(one, KEEPS_VOLUMES));
+
     if (service.isPlain()
         || old.path("Labels").has(ComposeLabels.KEEP_VOLUMES)
-        || (service.mayKeepVolumes && (unknown || service.deployed.isMissingNode()))) {
+        || unknown
+        || service.deployed.isMissingNode()) {
       service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
-    } else if (unknown) {
-      service.file.warn(
-          "this node does not have its image, so each VOLUME of it that the file does not mount is empty in a new task");
     }
   }
 

@@ -50,9 +50,6 @@ final class PlannedService {
    */
   final Set<String> imageVolumes = new TreeSet<>();
 
-  /** Whether all nodes know {@link ComposeLabels#KEEP_VOLUMES}. */
-  boolean mayKeepVolumes;
-
   /** What it keeps of the task that ran when it was converted; null if there was none. */
   @Nullable KeptTask kept;
 

@@ -119,7 +119,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     stopped
         .or(() -> Optional.ofNullable(now.at("/Spec/Labels").path(ComposeLabels.START).textValue()))
         .ifPresent(run -> spec.withObject("/Labels").put(ComposeLabels.START, run));
-    if (service.mayKeepVolumes && (restart || (!service.isConverted() && differs(service, now)))) {
+    if (restart || (!service.isConverted() && differs(service, now))) {
       spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.KEEP_VOLUMES, "true");
     }
     spec.withObject("/TaskTemplate")

@@ -80,8 +80,7 @@ public final class StackFilePlan implements DeployPlan {
       (keepsOldRelease && !holdsResources(service) ? removedLast : removed)
           .put(service.path("ID").asText(), service.at("/Spec/Name").asText());
     }
-    check =
-        NodeVersions.olderManagers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
+    check = NodeVersions.blockers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
     if (check != null && !check.errors().isEmpty()) {
       throw new Failure(
           "the stack cannot be deployed, and nothing was changed:\n  "

@@ -3,6 +3,7 @@ package io.meshd.cli.stack.plan;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
+import io.meshd.api.VersionFloor;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import java.util.List;
@@ -15,10 +16,10 @@ public final class NodeVersions {
 
   private NodeVersions() {}
 
-  /** The hostnames of the managers that run an older meshd. */
-  public static List<String> olderManagers(ApiClient api) {
+  /** The hostnames of the nodes that keep the cluster from using this version's log format. */
+  public static List<String> blockers(ApiClient api) {
     return api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
-        .filter(node -> isManager(node) && !isCurrent(node))
+        .filter(NodeVersions::blocks)
         .map(node -> node.description().hostname())
         .sorted()
         .toList();
@@ -26,15 +27,20 @@ public final class NodeVersions {
 
   /** {@code feature}: begins the error. */
   public static void requireManagers(ApiClient api, String feature) {
-    List<String> older = olderManagers(api);
+    List<String> older = blockers(api);
     if (!older.isEmpty()) {
       throw new Failure(
-          "%s needs this version on all managers: upgrade meshd on %s"
-              .formatted(feature, String.join(", ", older)));
+          "%s needs this version on all managers, and at least %s on workers: upgrade meshd on %s"
+              .formatted(feature, VersionFloor.RELEASE, String.join(", ", older)));
     }
   }
 
-  public static boolean isManager(Nodes.Node node) {
+  /** Whether the node is an older manager, or below the {@link VersionFloor}. */
+  public static boolean blocks(Nodes.Node node) {
+    return !knows(node, isManager(node) ? FORMAT : VersionFloor.FORMAT);
+  }
+
+  private static boolean isManager(Nodes.Node node) {
     return node.spec().is(NodeRole.MANAGER) || node.managerStatus() != null;
   }
 
@@ -42,7 +48,7 @@ public final class NodeVersions {
     return knows(node, FORMAT);
   }
 
-  public static boolean knows(Nodes.Node node, int wanted) {
+  private static boolean knows(Nodes.Node node, int wanted) {
     Map<String, String> labels = node.description().engine().labels();
     String format = labels == null ? "" : labels.getOrDefault("meshd.log-format", "");
     return format.matches("\\d{1,6}") && Integer.parseInt(format) >= wanted;

@@ -39,7 +39,7 @@ public final class RaftProposer implements Proposer {
   public Outcome propose(Command command) {
     int agreed = CommandFormat.agreed(state.get());
     if (command.format() > agreed) {
-      return CommandFormat.tooNew(command.format(), agreed);
+      return CommandFormat.tooNew(command.format(), state.get());
     }
     StateGrowth.Admission admission = growth.admit(state.get(), command);
     if (admission.refusal() != null) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.command.AuditLog;
 import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Change;
@@ -12,6 +13,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SpecGate;
@@ -120,7 +122,7 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
     if (exchange.peer() instanceof Caller.Remote) {
       throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
     }
-    // A leader of 0.4 does not log the certificate.
+    // The client's certificate is known first-hand only here.
     if (exchange.peer() instanceof Caller.Certified && !onlyReads(exchange)) {
       AuditLog.forwarded(requester(exchange), Change.of(exchange), control.state().version());
     }
@@ -237,6 +239,22 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
           400,
           "meshd on %s is too old for %s: upgrade all managers first"
               .formatted(String.join(", ", older), label.key()));
+    }
+    if (CommandFormat.agreed(state) < label.format()) {
+      throw error(CommandFormat.tooNew(label.format(), state), true);
+    }
+  }
+
+  /**
+   * Refuses a spec while a manager is below the {@link VersionFloor}. As the leader it would ignore
+   * the settings that it does not know, so each manager checks this before it forwards a call.
+   */
+  public static void requireSupportedManagers(ClusterState state) {
+    if (CommandFormat.hasTooOldManager(state)) {
+      throw refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          "meshd on %s is older than %s: upgrade it there, or remove the node"
+              .formatted(CommandFormat.tooOldNodes(state), VersionFloor.RELEASE));
     }
   }
 

@@ -20,7 +20,7 @@ public final class Heartbeat implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** Pause after a line could not be opened; an older manager may have been upgraded meanwhile. */
+  /** Pause after a line could not be opened. */
   private static final Duration NEXT_LINE = Duration.ofSeconds(30);
 
   private final RemoteReports managers;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
@@ -21,7 +22,7 @@ import java.util.function.Function;
 /**
  * A GET request about one node to its :2377, described once for both ends.
  *
- * @param since the log format of the first release that has the call
+ * @param since the log format that a node needs for the call
  * @param target makes path and query from the route's path and a request
  * @param request reads that request again
  */
@@ -44,6 +45,11 @@ public record NodeCall<Q>(
   }
 
   /** {@code name}: the route's path below {@code /mesh/v1/local/}. */
+  public static NodeCall<Nothing> of(Access callers, String name) {
+    return of(callers, name, VersionFloor.FORMAT);
+  }
+
+  /** A call that the previous release lacks. */
   public static NodeCall<Nothing> of(Access callers, String name, int since) {
     return new NodeCall<>(
         callers, Paths.MESH + "/local/" + name, since, (path, _) -> path, _ -> Nothing.NOTHING);

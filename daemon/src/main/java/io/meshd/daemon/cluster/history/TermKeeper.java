@@ -2,8 +2,6 @@ package io.meshd.daemon.cluster.history;
 
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
-import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -34,11 +32,7 @@ public final class TermKeeper implements AutoCloseable {
   }
 
   private boolean isDue() {
-    if (recorded == elections.get()) {
-      return false;
-    }
-    ClusterState state = proposer.state();
-    return state.cluster() != null && CommandFormat.agreed(state) >= CommandFormat.TERMS;
+    return recorded != elections.get() && proposer.state().cluster() != null;
   }
 
   private void begin() throws IOException {

@@ -2,9 +2,7 @@ package io.meshd.daemon.cluster.history;
 
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.History;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
@@ -73,10 +71,7 @@ public final class VersionSkips {
       return true;
     }
     ClusterState state = proposer.state();
-    if (CommandFormat.agreed(state) < CommandFormat.TERMS) {
-      // The only manager is about to announce its format; older ones beside it may never do so.
-      return state.nodes().values().stream().filter(NodeRecord::manager).count() > 1;
-    }
+
     Command command = new Command.BeginTerm(Instant.now().toString(), claim.version());
     if (proposer.propose(command) instanceof Outcome.Refused) {
       return false;

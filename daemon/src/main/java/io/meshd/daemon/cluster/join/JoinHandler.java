@@ -2,6 +2,8 @@ package io.meshd.daemon.cluster.join;
 
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
+import io.meshd.api.Version;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Change;
 import io.meshd.daemon.cluster.command.Ids;
@@ -18,6 +20,7 @@ import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
@@ -44,8 +47,8 @@ public final class JoinHandler {
 
   /**
    * @param seenAddress the address that the call came from
-   * @throws ApiException 400 {@code invalid join token}; 400 for a request that cannot be signed;
-   *     503 when this manager does not lead
+   * @throws ApiException 400 {@code invalid join token}; 400 for a request that cannot be signed,
+   *     or from a node below the {@link VersionFloor}; 503 when this manager does not lead
    */
   public AgentMessages.JoinAnswer join(AgentMessages.JoinCall call, String seenAddress) {
     Proposer leading = proposer.require();
@@ -84,6 +87,8 @@ public final class JoinHandler {
       throw new ApiException(
           400, "invalid control port " + call.controlPort() + ": it must be from 1 to 65535");
     }
+    Nodes.NodeDescription description = NodeInput.description(call.description());
+    requireVersion(description);
     String nodeId = ids.next();
     String advertise = call.advertiseAddress() == null ? seenAddress : call.advertiseAddress();
     String control = new ControlAddress(advertise, call.controlPort()).toString();
@@ -102,7 +107,7 @@ public final class JoinHandler {
                 Instant.now().toString(),
                 nodeId,
                 new Nodes.NodeSpec(null, Map.of(), role.word(), call.availability()),
-                NodeInput.description(call.description()),
+                description,
                 vtep,
                 control));
     if (outcome instanceof Outcome.Refused refused) {
@@ -121,6 +126,19 @@ public final class JoinHandler {
         cluster.dataPathPort(),
         seenAddress.isEmpty() || seenAddress.equals(advertise) ? null : seenAddress,
         SwarmSettings.of(leading.state()).flowCache());
+  }
+
+  private static void requireVersion(Nodes.NodeDescription node) {
+    if (CommandFormat.of(node) < VersionFloor.FORMAT) {
+      throw new ApiException(
+          400,
+          "meshd %s on %s is too old to join this swarm, whose leader runs %s and accepts %s or later: install the package of meshd %3$s on %2$s, and join again"
+              .formatted(
+                  node.engine().engineVersion(),
+                  node.hostname(),
+                  Version.TEXT,
+                  VersionFloor.RELEASE));
+    }
   }
 
   private static NodeRole roleOf(String text, ClusterRecord cluster) {

@@ -5,6 +5,7 @@ import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.RecordMap;
@@ -105,7 +106,8 @@ final class Decisions {
   /** The commands in the order to propose them; none when the tasks match their services. */
   Decision decide(ClusterState state, Instant now) {
     follow(state);
-    if (state.cluster() == null) {
+    // A manager below the version floor could not record where the slots have their data.
+    if (state.cluster() == null || CommandFormat.hasTooOldManager(state)) {
       return new Decision(List.of(), null);
     }
     // After the clock was set back, the planned times would come too late, so every service is due.

@@ -1,7 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
@@ -96,7 +95,7 @@ final class EarlyPulls {
   }
 
   private boolean needsNoPull(NodeRecord node) {
-    return rank(service, node) == 0 || !node.knows(CommandFormat.EARLY_PULLS);
+    return rank(service, node) == 0;
   }
 
   private void request(NodeRecord node) {
@@ -139,7 +138,6 @@ final class EarlyPulls {
             old.spec().containerSpec().image(),
             service.spec().taskTemplate().containerSpec().image())
         && ServiceSpecs.container(service.spec())
-        && service.mayBeUpdating()
-        && CommandFormat.agreed(state) >= CommandFormat.EARLY_PULLS;
+        && service.mayBeUpdating();
   }
 }

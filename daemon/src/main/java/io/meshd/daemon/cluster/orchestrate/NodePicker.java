@@ -10,12 +10,9 @@ import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.EnginePlugins;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.HostAccessCheck;
-import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.TaskRecord;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -124,10 +121,8 @@ final class NodePicker {
       Services.TaskSpec task,
       ServiceSpecs.Reserved reserved,
       Map<String, Long> genericResources,
-      List<NetworkRecord> networks,
       List<Services.PortConfig> hostPorts,
       List<Nodes.EnginePlugin> plugins,
-      @Nullable SpecGate<?> gate,
       @Nullable EngineFeature engineFeature) {
 
     Services.@Nullable Placement placement() {
@@ -141,10 +136,8 @@ final class NodePicker {
         task,
         ServiceSpecs.reserved(task),
         GenericResources.reserved(task),
-        PublishNetwork.taskNetworks(service.spec(), state.networks()),
         fixedHostPorts(service.ports()),
         EnginePlugins.required(task),
-        SpecGate.newestOf(task),
         ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
   }
 
@@ -348,20 +341,18 @@ final class NodePicker {
             demand.task,
             demand.reserved,
             demand.genericResources,
-            demand.networks,
             demand.hostPorts.stream()
                 .filter(
                     port ->
                         own.stream().noneMatch(held -> portKey("", held).equals(portKey("", port))))
                 .toList(),
             demand.plugins,
-            demand.gate,
             demand.engineFeature);
     loads.change(old, null);
     try {
       // A node that restarts its daemon is back soon.
       return obstacle(added, node.withStatus(NodeRecord.NodeState.READY))
-          .map(found -> Obstacle.explain(Map.of(found, 1L), demand.gate, demand.engineFeature))
+          .map(found -> Obstacle.explain(Map.of(found, 1L), demand.engineFeature))
           .orElse(null);
     } finally {
       loads.change(null, old);
@@ -441,7 +432,7 @@ final class NodePicker {
             || !demand.genericResources.isEmpty()
             || !demand.hostPorts.isEmpty();
     wait = Comparators.max(wait, competes ? Wait.LOADS : Wait.NODES);
-    return new Choice("", Obstacle.explain(obstacles, demand.gate, demand.engineFeature));
+    return new Choice("", Obstacle.explain(obstacles, demand.engineFeature));
   }
 
   /** Leaves a task without a node, until a change of the state ends the reason. */
@@ -532,10 +523,7 @@ final class NodePicker {
       return Optional.of(Obstacle.NO_ENGINE);
     }
 
-    if (demand.networks.stream().anyMatch(network -> !node.supports(network))) {
-      return Optional.of(Obstacle.NO_SUBNETS);
-    }
-    if (demand.gate != null && !node.knows(demand.gate.format())) {
+    if (node.belowVersionFloor()) {
       return Optional.of(Obstacle.OLD_MESHD);
     }
     if (demand.engineFeature != null && node.lacks(demand.engineFeature)) {

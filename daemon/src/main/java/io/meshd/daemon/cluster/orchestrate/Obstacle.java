@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.HostPermissions;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.state.EngineFeature;
-import io.meshd.daemon.state.SpecGate;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +16,6 @@ enum Obstacle {
   CONSTRAINTS,
   PLATFORM,
   NO_ENGINE,
-  NO_SUBNETS,
   OLD_MESHD,
   OLD_ENGINE,
   PRIVILEGED,
@@ -30,7 +29,7 @@ enum Obstacle {
     return this == RESOURCES || this == HOST_PORT || this == MAX_REPLICAS;
   }
 
-  private String explain(long count, @Nullable SpecGate<?> gate, @Nullable EngineFeature feature) {
+  private String explain(long count, @Nullable EngineFeature feature) {
     String on = count == 1 ? "1 node" : count + " nodes";
     return switch (this) {
       case UNAVAILABLE -> on + " not available for new tasks";
@@ -39,8 +38,8 @@ enum Obstacle {
       case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
       case PLATFORM -> "unsupported platform on " + on;
       case NO_ENGINE -> "no Docker Engine on " + on;
-      case NO_SUBNETS -> "meshd too old for networks with multiple subnets on " + on;
-      case OLD_MESHD -> "meshd too old for " + Objects.requireNonNull(gate).name() + " on " + on;
+
+      case OLD_MESHD -> "meshd older than " + VersionFloor.RELEASE + " on " + on;
       case OLD_ENGINE ->
           "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
       case PRIVILEGED ->
@@ -58,10 +57,9 @@ enum Obstacle {
   /**
    * Swarm's explanation of a pending task, from the number of nodes with each obstacle.
    *
-   * @param feature the newest that the task needs of an Engine, as {@code gate} is of meshd
+   * @param feature the newest that the task needs of an Engine
    */
-  static String explain(
-      Map<Obstacle, Long> obstacles, @Nullable SpecGate<?> gate, @Nullable EngineFeature feature) {
+  static String explain(Map<Obstacle, Long> obstacles, @Nullable EngineFeature feature) {
     if (obstacles.isEmpty()) {
       return "no suitable node";
     }
@@ -71,7 +69,7 @@ enum Obstacle {
                 Map.Entry.<Obstacle, Long>comparingByValue()
                     .reversed()
                     .thenComparing(Map.Entry.comparingByKey()))
-            .map(entry -> entry.getKey().explain(entry.getValue(), gate, feature))
+            .map(entry -> entry.getKey().explain(entry.getValue(), feature))
             .toList();
     return "no suitable node (" + String.join("; ", reasons) + ")";
   }

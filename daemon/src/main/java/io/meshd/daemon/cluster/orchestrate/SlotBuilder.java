@@ -7,7 +7,6 @@ import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeRecord;
@@ -171,7 +170,7 @@ final class SlotBuilder {
     return node != null
         && reachable(task)
         && node.drained()
-        && node.knows(CommandFormat.TERMS) // an older one may be drained because it ignores a rule
+        && !node.belowVersionFloor() // such a node may be drained because it ignores a rule
         && HostAccessCheck.allows(node, task.spec())
         && task.status().answers()
         && ServiceSpecs.startsFirst(service.spec())
@@ -263,10 +262,8 @@ final class SlotBuilder {
   private Duration stopTimeout(TaskRecord task) {
     Long nanos = task.spec().containerSpec().stopGracePeriod();
     Duration grace = nanos == null ? DEFAULT_GRACE : Duration.ofNanos(nanos);
-    NodeRecord node = state.nodes().get(task.nodeId());
-    boolean older = node != null && !node.knows(CommandFormat.DRAIN_TIMEOUT);
-    Duration all =
-        (older ? grace : DrainTimeout.of(service.spec(), grace)).plus(grace).plus(MARGIN);
+
+    Duration all = DrainTimeout.of(service.spec(), grace).plus(grace).plus(MARGIN);
     return all.compareTo(MIN_STOP_TIMEOUT) > 0 ? all : MIN_STOP_TIMEOUT;
   }
 

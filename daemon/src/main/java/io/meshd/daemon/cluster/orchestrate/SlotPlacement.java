@@ -3,7 +3,6 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -123,7 +122,6 @@ final class SlotPlacement {
                     .equals(Constraint.of(service.spec().taskTemplate())))
             && service.updatePaused()
             && UpdateObstacle.of(service.updateStatus()) != null
-            && CommandFormat.agreed(state) >= CommandFormat.NODE_DATA
             && mayRunAtHome(slot, newest)
         ? newest
         : null;

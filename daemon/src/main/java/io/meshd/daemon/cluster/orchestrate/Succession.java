@@ -3,7 +3,6 @@ package io.meshd.daemon.cluster.orchestrate;
 import com.google.common.collect.Comparators;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
@@ -40,9 +39,7 @@ record Succession(ClusterState state, Plan plan) {
     return task.status().state() == TaskState.RUNNING
         && task.status().pid() != null
         && node != null
-        && node.status() == NodeRecord.NodeState.READY
-        && node.knows(CommandFormat.LISTENERS)
-        && CommandFormat.agreed(state) >= CommandFormat.LISTENERS;
+        && node.status() == NodeRecord.NodeState.READY;
   }
 
   private static boolean listensLike(TaskRecord next, TaskRecord old) {

@@ -50,9 +50,7 @@ final class VolumeHomes {
     this.state = cluster.state();
     this.service = service;
     this.plan = plan;
-    applies =
-        LocalVolumes.areTracked(service)
-            && CommandFormat.agreed(state) >= CommandFormat.VOLUME_HOMES;
+    applies = LocalVolumes.areTracked(service);
     hold = applies && !LocalVolumes.names(service).isEmpty();
   }
 
@@ -187,14 +185,13 @@ final class VolumeHomes {
     if (running != null && !running.nodeId().equals(home.nodeId())) {
       home = follow(slot, home, running);
     }
-    int format = CommandFormat.agreed(state);
-    for (TaskRecord task : format >= CommandFormat.NODE_DATA ? writers : List.<TaskRecord>of()) {
+    for (TaskRecord task : writers) {
       if (task.nodeId().equals(home.nodeId())) {
         home = home.withMounts(RecordedMounts.after(home.mounts(), task));
         break;
       }
     }
-    return home.knownTo(format);
+    return home.knownTo(CommandFormat.agreed(state));
   }
 
   /**

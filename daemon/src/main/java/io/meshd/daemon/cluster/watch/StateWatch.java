@@ -76,12 +76,6 @@ public final class StateWatch implements AutoCloseable {
    */
   private boolean wantFull = true;
 
-  /**
-   * Whether a request for the whole state names this node's version as {@code since}. Only from
-   * that does a manager with 0.4 learn that its disk was set back.
-   */
-  private boolean tellVersion;
-
   private ClusterClient.@Nullable Stream reading;
   private volatile boolean closed;
 
@@ -209,7 +203,7 @@ public final class StateWatch implements AutoCloseable {
 
   /** Reads one manager's stream until it ends. */
   private End watch(String manager, Consumer<String> problem) {
-    long since = wantFull && !tellVersion ? 0 : state.version();
+    long since = wantFull ? 0 : state.version();
     try (ClusterClient.Stream stream =
         client.stream(manager, WatchRequest.of(state, since).target(), SILENCE)) {
       HttpAnswer answer = stream.answer();
@@ -260,15 +254,9 @@ public final class StateWatch implements AutoCloseable {
   }
 
   private void apply(WatchLine line, String manager) throws IOException {
-    if (tellVersion && !(line instanceof WatchLine.Full)) {
-      tellVersion = false;
-      throw new IOException("the manager has caught up with this node");
-    }
+
     switch (line) {
-      case WatchLine.Full full -> {
-        tellVersion = wantFull && full.state().version() < state.version();
-        adopt(full.state(), manager);
-      }
+      case WatchLine.Full full -> adopt(full.state(), manager);
       case WatchLine.Delta delta -> {
         try {
           adopt(delta.delta().applyTo(state), manager);
@@ -293,7 +281,7 @@ public final class StateWatch implements AutoCloseable {
 
   private void publish(ClusterState next) {
     wantFull = false;
-    tellVersion = false;
+
     managers.learn(next);
     if (cache != null) {
       cache.keep(next);

@@ -12,8 +12,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says of its state when it begins to watch. Version 0.4 sends and reads only {@code
- * since}.
+ * What a node says of its state when it begins to watch.
  *
  * @param since the version that a delta may be based on; 0 for the whole state
  * @param position of the node's state
@@ -56,11 +55,10 @@ record WatchRequest(long since, History.Position position, @Nullable String chec
 
   /**
    * Whether the node has this state, which has the version {@code since}. The term cannot tell: a
-   * leader whose memory is reverted with its disk goes on in the same one. A node without a
-   * checksum is believed only until all managers are upgraded.
+   * leader whose memory is reverted with its disk goes on in the same one.
    */
   boolean isAt(ClusterState base) {
-    return check == null ? History.of(base).terms().isEmpty() : check.equals(checksum(base));
+    return checksum(base).equals(check);
   }
 
   /** Covers the IDs and the times of change, which all nodes' parts of a state have alike. */

@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cost 2 for each port that the node does not serve, plus 1 if it is drained
  * @param mac of the node's link in the address's subnet; {@code -} without one
- * @param hears the MAC from which a standby node gets responses for the address; null without one,
- *     and from version 0.3
+ * @param hears the MAC from which a standby node gets responses for the address; null without one
  */
 record Claim(Role role, int cost, String mac, @Nullable String hears) {
 

@@ -98,7 +98,7 @@ final class HolderReport {
     if (claim != null && claim.role() == Role.HOLDING && !users.allow(holders.getFirst())) {
       return new Verdict(
           text + ", which does not meet " + String.join(", ", users.constraints()),
-          "upgrade meshd on that node and on all managers, and check that the node reaches one");
+          "check that the node reaches a manager");
     }
     return new Verdict(text, null);
   }

@@ -13,13 +13,11 @@ import org.jspecify.annotations.Nullable;
  * heard a holder there, it believes gossip rather than the silence, for {@link
  * Election#PORT_DELAY}.
  *
- * <p>A node that is cut off and serves nothing takes no address by itself. It gives one up if all
- * standby nodes have version 0.3, which does not respond on the link, but takes a free address.
+ * <p>A node that is cut off and serves nothing takes no address by itself.
  */
 final class Participant {
   // Times, in ticks.
   private static final int MINORITY_MEMORY = 40;
-  private static final int RESPONSE_LIMIT = 12;
 
   private final String address;
   private final String self;
@@ -29,10 +27,9 @@ final class Participant {
   private Claim claim;
   private int unproven = Election.PORT_DELAY;
   private int minority;
-  private int stranded;
+
   private boolean waitsForLink;
   private boolean mayHaveRival;
-  private boolean olderStandbys;
 
   /**
    * What a node knows at a tick, apart from its link.
@@ -74,11 +71,7 @@ final class Participant {
     boolean cutOff = now.contact.cutOff();
     boolean useless = cutOff && now.unserved == now.ports;
     minority = cutOff ? MINORITY_MEMORY : Math.max(0, minority - 1);
-    if (!cutOff && roles.contains(Role.STANDBY)) {
-      olderStandbys = others.values().stream().allMatch(other -> other.hears() == null);
-    }
-    stranded =
-        useless && present && olderStandbys && !roles.contains(Role.STANDBY) ? stranded + 1 : 0;
+
     unproven = heard != null ? 0 : Math.max(0, unproven - 1);
     waitsForLink =
         unproven > 0 && !present && !now.retiring && roles.stream().anyMatch(Role::hasAddress);
@@ -100,7 +93,7 @@ final class Participant {
             idle,
             minority > 0,
             waitsForLink || (useless && !roles.contains(Role.LEAVING)),
-            now.retiring || stranded > RESPONSE_LIMIT);
+            now.retiring);
     election = election.next(view);
     claim =
         new Claim(waitsForLink ? Role.UNABLE : election.role(), now.cost(), mac, election.hears());

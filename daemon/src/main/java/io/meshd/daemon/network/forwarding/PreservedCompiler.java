@@ -5,7 +5,6 @@ import io.meshd.daemon.network.ingress.PreservationConfig;
 import io.meshd.daemon.network.ingress.StandInAddress;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
@@ -147,17 +146,14 @@ final class PreservedCompiler {
           "node " + each.hostname(), () -> nodes.add(InetAddress.ofLiteral(each.address())));
     }
     Integer number = node == null ? null : node.number();
-    boolean known =
-        state.nodes().values().stream()
-            .filter(other -> !other.knows(CommandFormat.STAND_IN_ADDRESSES))
-            .allMatch(older -> older.status() == NodeRecord.NodeState.DOWN);
+
     return new PreservationConfig(
         slice == null ? 0 : slice.first(),
         slice == null ? 0 : slice.last(),
         ours,
         oursIpv6,
         nodes,
-        known && number != null ? StandInAddress.ofNode(number) : null,
+        number != null ? StandInAddress.ofNode(number) : null,
         false);
   }
 }

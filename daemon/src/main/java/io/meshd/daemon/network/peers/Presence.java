@@ -14,7 +14,7 @@ import java.time.Instant;
  * @param since when it began to answer, by its node's clock, milliseconds since 1970; 0 if it does
  *     not answer
  * @param assignment the managers' signed statement that the node was given this endpoint; empty
- *     until the node has it, and from version 0.3
+ *     until the node has it
  */
 public record Presence(String address, String mac, Answers answers, long since, Bytes assignment) {
   /** A presence without an assignment. */

@@ -316,10 +316,7 @@ public final class ControlRoutes {
   public void describe(String nodeId, Nodes.NodeDescription own) {
     Proposer writer = reports.writer();
     Nodes.NodeDescription clean = NodeInput.description(own);
-    NodeRecord node = writer.state().nodes().get(nodeId);
-    if (node != null && clean.equals(node.description()) && !clean.equals(own)) {
-      return; // a node of 0.4 repeats its description until the state has it unchanged
-    }
+
     Outcome outcome =
         writer.propose(new Command.DescribeNode(Instant.now().toString(), nodeId, clean));
     if (outcome instanceof Outcome.Refused refused) {

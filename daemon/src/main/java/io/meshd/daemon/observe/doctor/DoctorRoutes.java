@@ -23,7 +23,6 @@ import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.observe.doctor.peers.LinkFindings;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.RoundTrip;
 import java.io.IOException;
@@ -48,12 +47,12 @@ import java.util.function.Supplier;
 public final class DoctorRoutes {
 
   private static final NodeCall<Integer> TIME =
-      NodeCall.of(Access.NODES, "time", CommandFormat.FIRST)
+      NodeCall.of(Access.NODES, "time")
           .with((path, padding) -> path + "?padding=" + padding, DoctorRoutes::padding);
 
   /** With planned ports, a node examines only its firewall for these, also outside a cluster. */
   private static final NodeCall<Optional<String>> CALL =
-      NodeCall.of(Access.MANAGERS, "doctor", CommandFormat.FIRST)
+      NodeCall.of(Access.MANAGERS, "doctor")
           .with(
               (path, ports) -> ports.map(list -> path + "?ingress-ports=" + list).orElse(path),
               DoctorRoutes::plannedPorts);

@@ -5,11 +5,14 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Overviews.PortReading;
 import io.meshd.api.Overviews.Reading;
+import io.meshd.api.Version;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.observe.doctor.check.EphemeralPorts;
 import io.meshd.daemon.observe.doctor.check.NodeWords;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -17,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Reports the nodes that are not ready or do not respond. doctor's probes find the cause. */
+/**
+ * Reports the nodes that are too old, are not ready or do not respond. doctor's probes find the
+ * cause.
+ */
 final class NodeFindings {
   private static final String FIND_CAUSE = "run `meshctl doctor`, which finds the cause";
 
@@ -26,6 +32,9 @@ final class NodeFindings {
   static void report(ClusterState state, Map<String, Throwable> failures, Notes all) {
     for (NodeRecord node : state.nodes().values()) {
       Notes notes = all.on(node);
+      if (node.belowVersionFloor()) {
+        reportTooOld(node, state, notes);
+      }
       String status = NodeWords.status(node) + NodeWords.lostServices(node, state);
       Throwable failure = failures.get(node.id());
       if (NodeWords.isAway(node)) {
@@ -55,6 +64,21 @@ final class NodeFindings {
             FIND_CAUSE);
       }
     }
+  }
+
+  private static void reportTooOld(NodeRecord node, ClusterState state, Notes notes) {
+    String effect =
+        node.manager()
+            ? "no task is scheduled, and services and networks cannot be created or updated"
+            : CommandFormat.agreed(state) < CommandFormat.CURRENT
+                ? "it gets no new tasks, and blocks the features of meshd " + Version.TEXT
+                : "it gets no new tasks";
+    notes.error(
+        FindingCode.NODE_TOO_OLD,
+        "meshd %s on this node is older than %s: %s"
+            .formatted(node.description().engine().engineVersion(), VersionFloor.RELEASE, effect),
+        "install the package of meshd %s there, or stop meshd there and run %s"
+            .formatted(Version.TEXT, NodeWords.removal(node)));
   }
 
   /** A node up to version 0.8 has no findings in its reading, only its ports' problems. */

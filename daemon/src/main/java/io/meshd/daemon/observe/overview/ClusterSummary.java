@@ -203,7 +203,7 @@ final class ClusterSummary {
           } else if (!isDown(id)) {
             missing.put(
                 state.hostname(id),
-                last.silent() == null ? "its meshd is too old" : "it does not respond");
+                last.silent() == null ? "it has reported none" : "it does not respond");
           }
         });
     return new Overviews.ServiceMap(Overviews.Link.merge(links), missing);

@@ -36,8 +36,7 @@ import org.jspecify.annotations.Nullable;
  * not lead takes the leader's list, so that all show the same.
  */
 public final class ClusterWatch {
-  private static final NodeCall<NodeCall.Nothing> READING =
-      NodeCall.of(Access.MANAGERS, "reading", CommandFormat.FIRST);
+  private static final NodeCall<NodeCall.Nothing> READING = NodeCall.of(Access.MANAGERS, "reading");
   private static final NodeCall<NodeCall.Nothing> FINDINGS =
       NodeCall.of(Access.MANAGERS, "findings", CommandFormat.HELD_SLOTS);
 

@@ -14,7 +14,6 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.References;
 import io.meshd.daemon.state.ServiceRecord;
@@ -38,8 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code GET /mesh/v1/stats} on any manager. Nodes measure only when they are asked. */
 public final class StatsRoutes {
-  private static final NodeCall<NodeCall.Nothing> CALL =
-      NodeCall.of(Access.MANAGERS, "stats", CommandFormat.EXEC_AND_STATS);
+  private static final NodeCall<NodeCall.Nothing> CALL = NodeCall.of(Access.MANAGERS, "stats");
 
   /** Engines before 24.0.7 respond once a second, to all requests that are waiting by then. */
   private static final int CONCURRENT_TASKS = 256;

@@ -11,13 +11,12 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.state.CommandFormat;
 import java.util.Objects;
 
 /** {@code GET /mesh/v1/trace}, answered on the leader, which asks the nodes concerned. */
 public final class TraceRoutes {
   static final NodeCall<Traces.Question> CALL =
-      NodeCall.of(Access.MANAGERS, "trace", CommandFormat.FIRST).withJson(Traces.Question.class);
+      NodeCall.of(Access.MANAGERS, "trace").withJson(Traces.Question.class);
 
   private final ClusterAccess cluster;
   private final NodeCall.Document<Traces.Question, Traces.Found> nodes;

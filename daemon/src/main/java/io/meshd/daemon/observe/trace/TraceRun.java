@@ -6,7 +6,6 @@ import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Hop;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.daemon.cluster.control.NodeCall;
-import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -91,8 +90,7 @@ final class TraceRun {
                   new Traces.Listen(taskId, protocol == UDP ? "udp" : "tcp", port, destination))
               .server();
     } catch (IOException e) {
-      endUnlessRefused(nodeId, "server", e);
-      return;
+      throw silent(nodeId, "server", e);
     }
     String missing = server == null ? null : server.missing();
     if (missing != null) {
@@ -101,23 +99,19 @@ final class TraceRun {
     }
   }
 
-  /** A task's source address towards a destination; null without a route, or if it is unknown. */
+  /** A task's source address towards a destination; null without a route. */
   @Nullable String egressAddress(NodeRecord node, String taskId, String destination)
       throws Stop, InterruptedException {
     try {
       return nodes.ask(node, new Traces.Egress(taskId, destination)).egress();
     } catch (IOException e) {
-      endUnlessRefused(node.id(), "egress", e);
-      return null;
+      throw silent(node.id(), "egress", e);
     }
   }
 
-  /** An earlier version responds with 400 to a request that it does not know. */
-  private void endUnlessRefused(String nodeId, String step, IOException error) throws Stop {
-    if (!(error.getCause() instanceof ApiException response && response.status() == 400)) {
-      hop(nodeId, step, String.valueOf(error.getMessage()));
-      throw end(End.NODE_SILENT);
-    }
+  private Stop silent(String nodeId, String step, IOException error) {
+    hop(nodeId, step, String.valueOf(error.getMessage()));
+    return end(End.NODE_SILENT);
   }
 
   NodeRecord node(String id) throws Stop {

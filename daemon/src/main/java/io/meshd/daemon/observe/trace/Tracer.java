@@ -12,7 +12,6 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
@@ -147,13 +146,7 @@ final class Tracer {
     }
     String gateway = lookup.network(first.networkId()).gateway();
     TaskRecord task = state.tasks().get(place.owner().id());
-    // On a node with 0.4, a task's container asks first on the networks that a user has added.
-    List<EndpointRecord> connected = task == null ? List.of() : TaskNetworks.connected(state, task);
-    Traces.Names names =
-        query(place, connected.isEmpty() ? first : connected.getFirst().attachment());
-    if (names.addresses().isEmpty() && !connected.isEmpty()) {
-      names = query(place, first);
-    }
+    Traces.Names names = query(place, first);
     if (names.outcome().equals("dns.forward.sent")) {
       ResolverTrace.follow(run, place, to, task == null ? List.of() : task.resolvers());
       throw new TraceRun.Stop(

@@ -13,7 +13,6 @@ import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,7 +27,7 @@ import java.nio.charset.StandardCharsets;
 public final class TrafficRoutes {
 
   private static final NodeCall<Traffic.Question> CALL =
-      NodeCall.of(Access.MANAGERS, "traffic", CommandFormat.FIRST).withJson(Traffic.Question.class);
+      NodeCall.of(Access.MANAGERS, "traffic").withJson(Traffic.Question.class);
 
   private static final String TO_WORKERS =
       "This node is not a swarm manager. Run this command on a manager, or use --local for"

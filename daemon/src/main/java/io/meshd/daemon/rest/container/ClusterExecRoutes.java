@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.container;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.OneOffs;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
@@ -26,9 +27,7 @@ import java.util.Objects;
 public final class ClusterExecRoutes {
   private static final TaskRelay.Call CALL =
       new TaskRelay.Call(
-          "exec",
-          CommandFormat.EXEC_AND_STATS,
-          ", or run the command on that node, with the task's ID");
+          "exec", VersionFloor.FORMAT, ", or run the command on that node, with the task's ID");
   private static final TaskRelay.Call RUN =
       new TaskRelay.Call("run", CommandFormat.ONE_OFF_TASKS, "");
 

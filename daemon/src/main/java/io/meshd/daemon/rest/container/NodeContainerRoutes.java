@@ -21,7 +21,7 @@ import java.util.List;
 /** Lets a manager ask any node's Engine what a deploy of a Compose project checks. */
 public final class NodeContainerRoutes {
   private static final NodeCall<NodeCall.Nothing> CONTAINERS =
-      NodeCall.of(Access.MANAGERS, "containers", CommandFormat.COMPOSE_LIFE_CYCLE);
+      NodeCall.of(Access.MANAGERS, "containers");
   private static final NodeCall<NodeCall.Nothing> HOST_IPS =
       NodeCall.of(Access.MANAGERS, "default-host-ips", CommandFormat.COMPOSE_ORDER);
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.container;
 
 import io.meshd.api.Mesh;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
@@ -9,7 +10,6 @@ import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.logs.LogFrames;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.TaskDialer;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
@@ -29,7 +29,7 @@ public final class PortForwardRoutes {
   private static final int MAX_CONNECTIONS = 128;
 
   private static final TaskRelay.Call CALL =
-      new TaskRelay.Call("port-forward", CommandFormat.PORT_FORWARD, "");
+      new TaskRelay.Call("port-forward", VersionFloor.FORMAT, "");
 
   private final WhileActive<TaskRelay.Parts> parts;
   private final TaskRelay relay;

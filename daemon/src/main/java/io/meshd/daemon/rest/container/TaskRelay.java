@@ -42,7 +42,7 @@ public final class TaskRelay {
 
   /**
    * @param verb the last word of both routes, and the verb of the audit line
-   * @param since the log format of the first release that has the call
+   * @param since the log format that a node needs for the call
    * @param alternative appended to errors: what to do if the node cannot serve a manager
    */
   record Call(String verb, int since, String alternative) {

@@ -1,7 +1,6 @@
 package io.meshd.daemon.rest.logs;
 
 import io.meshd.daemon.tasks.runtime.TaskLogs.Line;
-import io.meshd.daemon.tasks.runtime.TaskLogs.Selection;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   | stream | parts |   0       0   | length, big-endian, 32 bits | payload
  *   +--------+-------+-------+-------+-----------------------------+---------
  *   stream: 1 stdout, 2 stderr
- *   parts:  0: the payload is the text. 1: it is TIME SP DETAILS SP TEXT, the first two may be
- *           empty. Earlier versions neither ask for 1 nor send it.
+ *   parts:  always 1: the payload is TIME SP DETAILS SP TEXT, the first two may be empty
  * </pre>
  */
 final class LineFrames {
@@ -36,18 +34,15 @@ final class LineFrames {
 
   private LineFrames() {}
 
-  /** Writes a line in a single call; {@code parts}: with its time and details. */
-  static void write(OutputStream out, Line line, boolean parts) throws IOException {
-    String before = "";
-    if (parts) {
-      before = (line.time() == null ? "" : line.time()) + " " + line.details() + " ";
-    }
+  /** Writes a line in a single call. */
+  static void write(OutputStream out, Line line) throws IOException {
+    String before = (line.time() == null ? "" : line.time()) + " " + line.details() + " ";
     byte[] first = before.getBytes(StandardCharsets.UTF_8);
     int length = first.length + line.text().length;
     out.write(
         ByteBuffer.allocate(HEADER + length)
             .put((byte) (line.stderr() ? STDERR : STDOUT))
-            .put((byte) (parts ? 1 : 0))
+            .put((byte) 1)
             .putInt(4, length)
             .position(HEADER)
             .put(first)
@@ -59,11 +54,9 @@ final class LineFrames {
    * Reads the next line, or null at the end.
    *
    * @param node its hostname, for the errors
-   * @param asked what the node was asked for
-   * @throws IOException when the stream is cut off, has another format, or lacks times that were
-   *     asked for
+   * @throws IOException when the stream is cut off, or has another format
    */
-  static @Nullable Line read(InputStream in, String node, Selection asked) throws IOException {
+  static @Nullable Line read(InputStream in, String node) throws IOException {
     byte[] header;
     try {
       header = in.readNBytes(HEADER);
@@ -81,22 +74,17 @@ final class LineFrames {
       throw new EOFException("the log stream from node " + node + " was interrupted");
     }
     int length = ByteBuffer.wrap(header).getInt(4);
-    if ((header[0] != STDOUT && header[0] != STDERR) || length < 0 || length > MAX_PAYLOAD) {
+    if ((header[0] != STDOUT && header[0] != STDERR)
+        || header[1] != 1
+        || length < 0
+        || length > MAX_PAYLOAD) {
       throw notLogStream(node);
     }
     byte[] payload = in.readNBytes(length);
     if (payload.length < length) {
       throw new EOFException("the log stream from node " + node + " was interrupted");
     }
-    boolean stderr = header[0] == STDERR;
-    if (header[1] == 1) {
-      return withParts(stderr, payload, node);
-    }
-    if (asked.needsTimes()) {
-      throw new IOException(
-          "node " + node + " runs an older meshd version that does not support log timestamps");
-    }
-    return new Line(stderr, payload, null, "");
+    return withParts(header[0] == STDERR, payload, node);
   }
 
   private static Line withParts(boolean stderr, byte[] payload, String node) throws IOException {

@@ -47,7 +47,7 @@ final class LogPosition {
 
   /** Advances by a line, and returns false if the line was copied before. */
   boolean advance(TaskLogs.Line line) {
-    // A node of an earlier version sends no times.
+
     Instant written = Objects.requireNonNullElseGet(line.time(), Instant::now);
     if (!written.equals(time)) {
       time = written;

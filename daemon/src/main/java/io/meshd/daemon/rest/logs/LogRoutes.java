@@ -228,14 +228,13 @@ public final class LogRoutes {
     if (tasks == null || !tasks.knows(id)) {
       throw new ApiException(404, FixedText.TASK_NOT_HERE.text(id));
     }
-    // A leader of an earlier version sends no such parameter.
-    boolean parts = exchange.query("times") != null;
+
     Thread reader = Thread.currentThread();
     exchange.onDisconnect(reader::interrupt);
     // Not closed after an error, or the leader would take the log for complete.
     LineBatches out = new LineBatches(exchange.stream(200, LogFrames.CONTENT_TYPE));
     try {
-      tasks.logs(id, asked.lines(), line -> LineFrames.write(out, line, parts));
+      tasks.logs(id, asked.lines(), line -> LineFrames.write(out, line));
     } catch (IOException e) {
       if (tasks.knows(id)) {
         throw new ApiException(503, "cannot read the log of task " + id + ": " + e.getMessage());

@@ -7,7 +7,6 @@ import io.meshd.daemon.cluster.control.StreamedResponse;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class RemoteLogs {
 
   static final NodeCall<Asked> CALL =
-      NodeCall.of(Access.MANAGERS, "tasks/{id}/logs", CommandFormat.FIRST)
+      NodeCall.of(Access.MANAGERS, "tasks/{id}/logs")
           .with((path, asked) -> asked.target(path), Asked::of);
 
   private static final Duration POLL = Duration.ofMillis(500);
@@ -119,9 +118,9 @@ final class RemoteLogs {
               new Asked(taskId, wanted),
               answer -> {
                 position.opened();
-                for (TaskLogs.Line line = LineFrames.read(answer, node.hostname(), wanted);
+                for (TaskLogs.Line line = LineFrames.read(answer, node.hostname());
                     line != null;
-                    line = LineFrames.read(answer, node.hostname(), wanted)) {
+                    line = LineFrames.read(answer, node.hostname())) {
                   if (position.advance(line)) {
                     sink.line(line);
                   }

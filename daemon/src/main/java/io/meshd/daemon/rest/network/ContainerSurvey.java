@@ -10,7 +10,6 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Outcome;
 import java.io.IOException;
@@ -21,13 +20,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks every node whether a user's container runs on a {@link NodeLocalNetwork}, because the state
- * has no record of those. A node that is down, does not respond or runs 0.4 is skipped.
+ * has no record of those. A node that is down or does not respond is skipped.
  */
 final class ContainerSurvey {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerSurvey.class);
 
   private static final NodeCall<String> CALL =
-      NodeCall.of(Access.MANAGERS, "networks/{id}/containers", CommandFormat.CONTAINER_SURVEY)
+      NodeCall.of(Access.MANAGERS, "networks/{id}/containers")
           .with((path, id) -> path.replace("{id}", id), exchange -> exchange.param("id"));
   private static final int MAX_NAME = 255;
 

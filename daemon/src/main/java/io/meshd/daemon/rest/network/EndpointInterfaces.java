@@ -11,7 +11,6 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
@@ -28,8 +27,7 @@ import java.util.Objects;
  */
 final class EndpointInterfaces {
 
-  private static final NodeCall<NodeCall.Nothing> CALL =
-      NodeCall.of(Access.MANAGERS, "endpoints", CommandFormat.ENDPOINT_INTERFACES);
+  private static final NodeCall<NodeCall.Nothing> CALL = NodeCall.of(Access.MANAGERS, "endpoints");
   private static final Duration RESPONSE_LIMIT = Duration.ofSeconds(3);
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(60);
   ;
@@ -67,7 +65,7 @@ final class EndpointInterfaces {
 
   /**
    * Asks these endpoints' nodes for the interface names, by endpoint ID. Those of a node that does
-   * not respond, or has an earlier version, are left out.
+   * not respond are left out.
    */
   Map<String, String> names(ClusterState state, List<EndpointRecord> endpoints)
       throws InterruptedException {

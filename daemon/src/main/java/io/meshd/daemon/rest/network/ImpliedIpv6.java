@@ -16,7 +16,7 @@ final class ImpliedIpv6 {
 
   private ImpliedIpv6() {}
 
-  /** Creates the network. The option alone never fails the request, as in 0.3. */
+  /** Creates the network. The option alone never fails the request. */
   static Outcome create(
       Networks.CreateRequest request,
       Function<Networks.CreateRequest, Outcome> propose,

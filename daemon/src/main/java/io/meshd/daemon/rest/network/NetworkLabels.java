@@ -46,7 +46,7 @@ final class NetworkLabels {
     }
   }
 
-  static boolean hasDefaultPolicy(Networks.CreateRequest request) {
+  private static boolean hasDefaultPolicy(Networks.CreateRequest request) {
     Map<String, String> all = LabelSettings.meshds(request.labels());
     all.putAll(LabelSettings.meshds(request.options()));
     return all.keySet().stream()

@@ -315,7 +315,9 @@ final class NetworkRoutes {
               ? cluster.active()
               : "overlay".equals(request.driver()) && !Boolean.TRUE.equals(request.configOnly());
       NetworkLabels.refuseUnlessOverlay(request);
-      OlderManagers.checkNetwork(request, cluster.control().state());
+      if (ofCluster) {
+        ClusterAccess.requireSupportedManagers(cluster.control().state());
+      }
       if (!ofCluster && engine.answers()) {
         ClusterState state = versioned(exchange);
         boolean taken = names(state).anyMatch(request.name()::equals);
@@ -387,7 +389,7 @@ final class NetworkRoutes {
     RequestFields fields = new RequestFields();
     Networks.CreateRequest request =
         NetworkLabels.checked(fields.read(exchange, Networks.CreateRequest.class));
-    OlderManagers.checkNetwork(request, proposer.state());
+    ClusterAccess.requireSupportedManagers(proposer.state());
     String driver = request.driverOrBridge();
     if (!driver.equals("overlay") && !request.nodeLocal()) {
       throw new ApiException(

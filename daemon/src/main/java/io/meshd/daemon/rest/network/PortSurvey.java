@@ -10,7 +10,6 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
@@ -39,8 +38,7 @@ public final class PortSurvey {
   private static final Logger LOG = LoggerFactory.getLogger(PortSurvey.class);
 
   private static final NodeCall<List<Port>> CALL =
-      NodeCall.of(Access.MANAGERS, "ports", CommandFormat.FIRST)
-          .with(PortSurvey::target, PortSurvey::requested);
+      NodeCall.of(Access.MANAGERS, "ports").with(PortSurvey::target, PortSurvey::requested);
   public static final Duration LIMIT = Duration.ofSeconds(1);
 
   /** Finds what serves a port on this node, apart from published ports and those of the cluster. */

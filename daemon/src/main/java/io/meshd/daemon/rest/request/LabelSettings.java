@@ -4,11 +4,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Services.ServiceSpec;
-import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.util.Map;
 import java.util.Objects;
@@ -64,13 +62,6 @@ public final class LabelSettings {
     ObjectNode tree = Json.MAPPER.valueToTree(spec);
     ServiceLabels.of(Json.MAPPER.valueToTree(old.labels()), tree).reset();
     return Json.MAPPER.convertValue(tree, ServiceSpec.class);
-  }
-
-  /** The same for {@code allow-to} alone, which meshctl 0.6 does not reset with its label. */
-  public static ServiceSpec resetAllowTo(ServiceSpec spec, ServiceSpec old) {
-    Map<String, String> labels = meshds(old.labels());
-    labels.keySet().removeIf(key -> !LabelKeys.is(key, EgressPolicy.LABEL));
-    return reset(spec, SpecOutline.withLabels(old, labels));
   }
 
   /** A sentence for each invalid or misplaced label, by its place, key and value. */

@@ -26,9 +26,8 @@ final class ImportedHomes {
 
   /** Refuses the call while it could reach a leader that does not have its route. */
   static void requireManagersKnow(ClusterState state) {
-    int agreed = CommandFormat.agreed(state);
-    if (agreed < CommandFormat.HELD_SLOTS) {
-      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, agreed), true);
+    if (CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
+      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, state), true);
     }
   }
 

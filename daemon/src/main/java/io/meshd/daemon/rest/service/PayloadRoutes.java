@@ -22,7 +22,6 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadRecord;
-import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.SupersededUse;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.template.TaskTemplates;
@@ -243,9 +242,9 @@ final class PayloadRoutes {
       throw refused(ONLY_LABELS);
     }
     if (spec.data() != null
-        && SpecGate.REPLACEABLE.isSet().test(labels(spec))
+        && LabelKeys.isReplaceable(labels(spec))
         && !(sameContent && Objects.equals(payload.template(), template(spec.templating())))) {
-      ClusterAccess.requireManagersKnow(state, SpecGate.REPLACEABLE);
+
       var _ = store(spec, version, proposer);
     } else if (sameContent) {
       ClusterAccess.propose(

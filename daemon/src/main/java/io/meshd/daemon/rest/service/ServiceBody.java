@@ -58,9 +58,7 @@ final class ServiceBody {
             tree -> ServiceExtensions.keep(exchange, tree, unlabeled));
     // Other clients than meshctl may send back the fields of labels that they change or remove.
     Services.ServiceSpec own =
-        ServiceExtensions.knowsAll(exchange)
-            ? LabelSettings.resetAllowTo(sent, stored)
-            : LabelSettings.reset(sent, stored);
+        ServiceExtensions.knowsAll(exchange) ? sent : LabelSettings.reset(sent, stored);
     Services.ServiceSpec requested = LabelSettings.apply(own, stored, fields::warn);
     Services.ServiceSpec spec = ServiceEdit.of(requested, old.spec(), state);
     checkValues(spec, old, state);

@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class ServiceExtensions {
   private ServiceExtensions() {}
 
-  private static final String MESHCTL = "meshctl";
   private static final String PORTS = "/EndpointSpec/Ports";
 
   private record Field(String name, Class<?> type, boolean extension) {}
@@ -44,9 +43,6 @@ final class ServiceExtensions {
 
   /** The fields of a port that ingress mode and host mode have in common. */
   private static final List<String> SHARED_FIELDS = List.of("HostIP", "Allow");
-
-  /** The fields of a port that an earlier meshctl does not know. */
-  private static final List<String> NEWER_FIELDS = List.of("Allow", "FloatingIPs");
 
   private static List<String> names(Class<? extends Record> type) {
     return FIELDS.get(type).stream().filter(Field::extension).map(Field::name).toList();
@@ -71,11 +67,7 @@ final class ServiceExtensions {
       return;
     }
     JsonNode before = Json.MAPPER.valueToTree(old);
-    String agent = exchange.header("User-Agent");
-    if (agent != null && agent.startsWith(MESHCTL)) {
-      var _ = match(requested.at(PORTS), before.at(PORTS), NEWER_FIELDS);
-      return;
-    }
+
     JsonNode endpoint = requested.path("EndpointSpec");
     if (endpoint.isMissingNode() || endpoint.isNull()) {
       requested.remove(List.of("EndpointSpec"));

@@ -10,7 +10,6 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.rest.network.OlderManagers;
 import io.meshd.daemon.rest.network.PortSurvey;
 import io.meshd.daemon.rest.request.Filters;
 import io.meshd.daemon.rest.request.LabelSettings;
@@ -75,8 +74,8 @@ final class ServiceRoutes {
         Paths.SERVICES,
         (exchange, proposer) -> exchange.respond(200, list(exchange, proposer)));
     cluster.add(routes, "GET", Paths.SERVICES + "/{id}", this::inspect);
-    addChange(routes, "/create", _ -> null, this::create);
-    addChange(routes, "/{id}/update", exchange -> exchange.param("id"), this::update);
+    addChange(routes, "/create", this::create);
+    addChange(routes, "/{id}/update", this::update);
     cluster.add(routes, "DELETE", Paths.SERVICES + "/{id}", this::remove);
     routes.add(Routes.Access.LOCAL_AND_NODES, "POST", Paths.IMPORT_SERVICE, this::importService);
   }
@@ -90,19 +89,15 @@ final class ServiceRoutes {
   }
 
   /** Adds a call with a spec, which this node checks before an older leader can get it. */
-  private void addChange(
-      Routes routes,
-      String path,
-      Function<Exchange, @Nullable String> service,
-      ClusterAccess.OnLeader handler) {
+  private void addChange(Routes routes, String path, ClusterAccess.OnLeader handler) {
+
     routes.add(
         Routes.Access.LOCAL_AND_NODES,
         "POST",
         Paths.SERVICES + path,
         exchange -> {
           if (cluster.control().localStatus().manager()) {
-            OlderManagers.checkService(
-                exchange, service.apply(exchange), cluster.control().state());
+            ClusterAccess.requireSupportedManagers(cluster.control().state());
           }
           cluster.onManager(exchange, handler, ClusterAccess.WORKER);
         });

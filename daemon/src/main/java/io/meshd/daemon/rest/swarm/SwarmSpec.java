@@ -191,7 +191,7 @@ public final class SwarmSpec {
           400, "invalid volume wait: it must not be negative, except -1 for no limit");
     }
     if (format < CommandFormat.HELD_SLOTS) {
-      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, format), true);
+      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, state), true);
     }
     return now.withVolumeWait(null, format);
   }

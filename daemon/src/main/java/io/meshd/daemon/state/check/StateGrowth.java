@@ -155,7 +155,7 @@ public final class StateGrowth {
   }
 
   private static Admission admitManager(ClusterState state, Nodes.NodeDescription node) {
-    StateLimit limit = StateLimit.of(node, true);
+    StateLimit limit = StateLimit.ofManager(node);
     long size = StateSize.of(state);
     return size <= limit.bytes()
         ? PASSES

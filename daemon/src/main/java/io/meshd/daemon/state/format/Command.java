@@ -18,7 +18,6 @@ import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.KeyRotation;
-import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
@@ -101,15 +100,6 @@ public sealed interface Command {
    */
   default int format() {
     return CommandFormat.FIRST;
-  }
-
-  /**
-   * The last {@link CommandFormat} that changed what this command does. Its entries have this
-   * format once all managers know it; entries of earlier formats keep their meaning. From {@link
-   * CommandFormat#GONE_NODES} on, every entry has the agreed format instead.
-   */
-  default int meaning() {
-    return format();
   }
 
   /** Creates the cluster and the network {@code ingress}. First command of a log. */
@@ -228,19 +218,9 @@ public sealed interface Command {
 
   /** {@code version}: the node's version that the change is based on, or rejected. */
   record UpdateNodeSpec(String at, String nodeId, long version, Nodes.NodeSpec spec)
-      implements Command {
-    @Override
-    public int meaning() {
-      return CommandFormat.NODE_EXCLUSION;
-    }
-  }
+      implements Command {}
 
-  record RemoveNode(String at, String nodeId, boolean force) implements Command {
-    @Override
-    public int meaning() {
-      return CommandFormat.FULL_NETWORKS;
-    }
-  }
+  record RemoveNode(String at, String nodeId, boolean force) implements Command {}
 
   record CreateNetwork(String at, String id, Networks.CreateRequest request) implements Command {
     @Override
@@ -257,14 +237,6 @@ public sealed interface Command {
       return Boolean.TRUE.equals(request.enableIpv6())
           ? CommandFormat.IPV6_NETWORKS
           : CommandFormat.FIRST;
-    }
-
-    @Override
-    public int meaning() {
-      // Not in format(): an earlier meshd accepted the label, and its entries keep their effect.
-      return NetworkRecord.defaultPolicy(request.labels(), request.options()).equals("allow")
-          ? CommandFormat.AUXILIARY_NAMES
-          : CommandFormat.ACCESS_AND_ADDRESSES;
     }
   }
 
@@ -336,11 +308,6 @@ public sealed interface Command {
     }
 
     @Override
-    public int meaning() {
-      return CommandFormat.PUBLISH_NETWORK;
-    }
-
-    @Override
     public int format() {
       return Math.max(
           SpecGate.formatOf(spec),
@@ -396,21 +363,11 @@ public sealed interface Command {
       return Math.max(
           SpecGate.formatOf(spec), deploy == null ? CommandFormat.FIRST : CommandFormat.DEPLOY_IDS);
     }
-
-    @Override
-    public int meaning() {
-      return CommandFormat.PUBLISH_NETWORK;
-    }
   }
 
   /** Ignored when the service has been updated or rolled back since the leader decided on it. */
   record SetUpdateStatus(String at, String serviceId, Services.UpdateStatus status)
-      implements Command {
-    @Override
-    public int meaning() {
-      return CommandFormat.OWN_STATUS;
-    }
-  }
+      implements Command {}
 
   /**
    * @param homes by slot; other slots keep theirs
@@ -494,11 +451,6 @@ public sealed interface Command {
       }
       return jobIteration == null ? CommandFormat.FIRST : CommandFormat.JOBS;
     }
-
-    @Override
-    public int meaning() {
-      return CommandFormat.PUBLISH_NETWORK;
-    }
   }
 
   /**
@@ -539,12 +491,7 @@ public sealed interface Command {
   }
 
   /** Assigns pending tasks to nodes. */
-  record AssignTasks(String at, List<Assignment> assignments) implements Command {
-    @Override
-    public int meaning() {
-      return CommandFormat.PUBLISH_NETWORK;
-    }
-  }
+  record AssignTasks(String at, List<Assignment> assignments) implements Command {}
 
   record Assignment(String taskId, String nodeId) {}
 
@@ -601,28 +548,11 @@ public sealed interface Command {
       if (status.hasSourceKinds() && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
         return new Report(taskId, status.withoutSourceKinds()).knownTo(state);
       }
-      if (status.mountData() != null && CommandFormat.agreed(state) < CommandFormat.NODE_DATA) {
-        return new Report(taskId, status.withMountData(null)).knownTo(state);
-      }
-      if (status.health() != null
-          && CommandFormat.agreed(state) < CommandFormat.COMPOSE_LIFE_CYCLE) {
-        return new Report(taskId, status.withHealth(null)).knownTo(state);
-      }
-      if (status.listeners() != null && CommandFormat.agreed(state) < CommandFormat.LISTENERS) {
-        return new Report(taskId, status.withListeners(null)).knownTo(state);
-      }
-      return status.openPorts() == null || CommandFormat.agreed(state) >= CommandFormat.OPEN_PORTS
-          ? this
-          : new Report(taskId, status.withOpenPorts(null));
+      return this;
     }
   }
 
-  record RemoveTasks(String at, List<String> taskIds) implements Command {
-    @Override
-    public int meaning() {
-      return CommandFormat.FULL_NETWORKS;
-    }
-  }
+  record RemoveTasks(String at, List<String> taskIds) implements Command {}
 
   record AttachEndpoint(
       String at,

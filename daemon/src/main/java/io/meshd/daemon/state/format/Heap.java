@@ -12,6 +12,9 @@ public final class Heap {
   private static final int COLLECT_PERCENT = 85;
   private static final int FULL_PERCENT = 75;
 
+  /** Even the smallest heap may hold a state of this size. */
+  private static final long MIN_CAPACITY = 8L << 20;
+
   private Heap() {}
 
   /** The state, or a copy of it, does not fit into this process. The message is for operators. */
@@ -35,7 +38,7 @@ public final class Heap {
 
   /** The size of the state that a heap holds twice, as it does while it installs a snapshot. */
   public static long capacity(long heap) {
-    return Math.max(StateLimit.OF_EARLIER_NODES, (heap - BASE_BYTES) / 2);
+    return Math.max(MIN_CAPACITY, (heap - BASE_BYTES) / 2);
   }
 
   /** Whether the heap is nearly full with {@code more} bytes, garbage included. Cheap. */

@@ -222,12 +222,13 @@ public final class StateCodec {
   /**
    * Encodes a log entry, with its format unless that is the first.
    *
-   * @param agreed the highest format that all managers know
+   * @param agreed see {@link CommandFormat#agreed}; the entry gets that format, and so its meaning
    */
   public static byte[] encode(Command command, int agreed) {
-    boolean uniform = agreed >= CommandFormat.GONE_NODES && agreed != Integer.MAX_VALUE;
-    int meaning = uniform ? CommandFormat.CURRENT : command.meaning();
-    int format = Math.max(command.format(), Math.min(meaning, agreed));
+    int format =
+        agreed == Integer.MAX_VALUE
+            ? command.format()
+            : Math.max(command.format(), Math.min(CommandFormat.CURRENT, agreed));
     byte[] entry = write(command);
     if (format == CommandFormat.FIRST) {
       return entry;

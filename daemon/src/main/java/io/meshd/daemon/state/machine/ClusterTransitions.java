@@ -60,6 +60,7 @@ final class ClusterTransitions {
             draft.version(),
             null,
             null,
+            null,
             null);
     Cidr subnet = allocator.next(List.of()).orElseThrow();
     VniAllocator vnis = new VniAllocator(List.of(), 0);

@@ -108,6 +108,15 @@ final class Draft implements Revision {
     return format >= since;
   }
 
+  /** Notes the entry's format in the state, so that {@link CommandFormat#agreed} never falls. */
+  void recordFormat() {
+    if (means(CommandFormat.RECORDED_FORMAT)
+        && cluster != null
+        && (cluster.logFormat() == null || cluster.logFormat() < format)) {
+      cluster = cluster.withLogFormat(format);
+    }
+  }
+
   ClusterRecord requireCluster() {
     if (cluster == null) {
       throw new Refusal(

@@ -67,7 +67,7 @@ final class EndpointTransitions {
   }
 
   private static void requireSupport(NodeRecord node, NetworkRecord network) {
-    if (!node.supports(network)) {
+    if (network.moreSubnets() != null && !node.knows(CommandFormat.SUBNETS)) {
       throw Refusal.precondition(
           "network %s has multiple subnets, which meshd on %s does not support: upgrade it first"
               .formatted(network.name(), node.hostname()));

@@ -35,7 +35,7 @@ final class RollbackAddresses {
       Services.ServiceSpec previous = service.previousSpec();
       if (previous != null
           && isUpdating(draft, service)
-          && CommandFormat.agreed(draft.nodes.values()) >= CommandFormat.ROLLBACK_ADDRESSES) {
+          && CommandFormat.ofManagers(draft.nodes.values()) >= CommandFormat.ROLLBACK_ADDRESSES) {
         ChosenAddresses.on(network, previous)
             .all()
             .forEach(address -> reserved.put(address, service.name()));

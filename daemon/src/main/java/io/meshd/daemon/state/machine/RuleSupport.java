@@ -3,11 +3,9 @@ package io.meshd.daemon.state.machine;
 import static io.meshd.api.Availability.DRAIN;
 
 import io.meshd.api.Nodes;
-import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SpecGate;
@@ -190,16 +188,6 @@ public final class RuleSupport {
   static boolean upgraded(Draft draft, NodeRecord old, Nodes.NodeDescription now) {
     return (isOlder(old.description()) && !isOlder(now) && begun(draft))
         || (unenforced(draft, old.description()) != null && unenforced(draft, now) == null);
-  }
-
-  /** The refusal of a setting that some managers do not know. */
-  public static Outcome.Refused needsNewerManagers(String what, ClusterState state) {
-    return Refusal.precondition(
-            "%s must be known to every manager, but meshd is too old on %s: upgrade it there first"
-                .formatted(
-                    what,
-                    names(older(state.nodes().values()).stream().filter(NodeRecord::manager))))
-        .outcome();
   }
 
   /** The nodes that cannot enforce rules. */

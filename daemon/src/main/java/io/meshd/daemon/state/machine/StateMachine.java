@@ -75,7 +75,7 @@ public final class StateMachine implements ReplicatedLog.Machine {
     int format;
     try {
       format = StateCodec.formatOf(entry);
-      int agreed = CommandFormat.agreed(state);
+      int agreed = CommandFormat.ofManagers(state.nodes().values());
       if (format > agreed) {
         return StateCodec.encode((Outcome) CommandFormat.tooNew(format, agreed));
       }

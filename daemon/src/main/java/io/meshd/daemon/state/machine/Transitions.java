@@ -28,6 +28,7 @@ final class Transitions {
     ServiceAddresses.freeUnreached(draft);
     PayloadTransitions.collect(draft);
     HistoryTransitions.noteUserChange(draft, command);
+    draft.recordFormat();
     return id;
   }
 

@@ -2,9 +2,7 @@ package io.meshd.daemon.state.view;
 
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
-import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.EgressGuard;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PayloadStore;
@@ -151,7 +149,7 @@ public final class NodeSecrets {
     Map<String, ServiceRecord> services = new HashMap<>();
     for (TaskRecord task : state.tasks().values()) {
       if (isActiveOn(task, nodeId)) {
-        tasks.put(task.id(), EgressGuard.add(guarded(task)));
+        tasks.put(task.id(), task);
         ServiceRecord service = state.services().get(task.serviceId());
         if (service != null) {
           services.computeIfAbsent(service.id(), _ -> outline(service, service.spec().labels()));
@@ -251,19 +249,13 @@ public final class NodeSecrets {
 
   private static TaskRecord shown(TaskRecord task, String nodeId) {
     if (task.nodeId().equals(nodeId)) {
-      return EgressGuard.add(guarded(task));
+      return task;
     }
     TaskRecord outline = withSpec(task, SpecOutline.of(task.spec()));
     // An error may quote the spec.
     return task.status().err() == null
         ? outline
         : outline.with(task.desiredState(), task.status().withError(null));
-  }
-
-  private static TaskRecord guarded(TaskRecord task) {
-    return DiscoverySocket.isUsedBy(task.spec())
-        ? withSpec(task, DiscoverySocket.guarded(task.spec())).with(task.registryAuth())
-        : task;
   }
 
   /** Also leaves out the registry credentials. */

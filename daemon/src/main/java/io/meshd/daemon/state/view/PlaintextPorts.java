@@ -4,13 +4,11 @@ import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,16 +55,10 @@ public record PlaintextPorts(String text, String fix) {
             .filter(at -> isPlaintext(state, at))
             .count();
     if (tasks > 0) {
-      String older =
-          state.nodes().values().stream()
-              .filter(node -> !PublishNetwork.isSupportedBy(node))
-              .map(NodeRecord::hostname)
-              .sorted()
-              .collect(Collectors.joining(", "));
+
       return new PlaintextPorts(
           "its ingress ports reach " + tasks + " of its tasks" + plaintext,
-          (older.isEmpty() ? "" : "upgrade meshd on " + older + ", then ")
-              + "run `meshctl service update --force %s`".formatted(service.name()));
+          "run `meshctl service update --force %s`".formatted(service.name()));
     }
     return state.endpoints().values().stream()
         .filter(endpoint -> service.id().equals(endpoint.serviceId()))

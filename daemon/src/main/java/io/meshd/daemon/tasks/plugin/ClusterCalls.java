@@ -47,15 +47,10 @@ final class ClusterCalls {
 
   /** Gets a released endpoint back, with its ID and address; without effect if it exists. */
   void restore(BoundEndpoint endpoint) throws IOException {
-    String id =
+    var _ =
         attach(
-                new Mesh.ContainerAttachRequest(
-                    endpoint.overlayId(), endpoint.address(), endpoint.endpointId()))
-            .id();
-    if (!id.equals(endpoint.endpointId())) { // 0.6 ignores the ID
-      detach(id);
-      throw new IOException("meshd on the leader is too old to restore its address");
-    }
+            new Mesh.ContainerAttachRequest(
+                endpoint.overlayId(), endpoint.address(), endpoint.endpointId()));
   }
 
   /** Returns an address; without effect when that was done before. */

@@ -2,7 +2,6 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
-import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
@@ -64,10 +63,7 @@ final class DesiredContainers {
       nodeLocal.put(network.id(), network.request());
     }
     return new DesiredContainer(
-        DiscoverySocket.guarded(spec),
-        labels(task, spec),
-        networks,
-        nodeLocal.isEmpty() ? null : nodeLocal);
+        spec, labels(task, spec), networks, nodeLocal.isEmpty() ? null : nodeLocal);
   }
 
   /** The user's labels, and those that Docker Swarm sets on its containers. */

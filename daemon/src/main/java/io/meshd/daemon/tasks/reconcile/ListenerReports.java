@@ -1,7 +1,6 @@
 package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -53,14 +52,12 @@ final class ListenerReports {
     Set<String> ids = new HashSet<>();
     boolean awaited = false;
     for (TaskRecord task : own) {
-      if (task.draining() && CommandFormat.agreed(state) >= CommandFormat.LISTENERS) {
+      if (task.draining()) {
         ids.add(task.id());
         reportSlowStop(task);
       }
       List<TaskRecord> slot = bySlot.of(state.tasks(), slot(task));
-      if (slot.size() > 1
-          && task.running()
-          && CommandFormat.agreed(state) >= CommandFormat.LISTENERS) {
+      if (slot.size() > 1 && task.running()) {
         boolean successor =
             slot.stream().anyMatch(other -> other.createdAt().compareTo(task.createdAt()) < 0);
         report(task, successor);

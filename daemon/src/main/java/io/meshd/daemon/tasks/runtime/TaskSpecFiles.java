@@ -35,8 +35,7 @@ public final class TaskSpecFiles {
 
   /** To be called before the task's file on disk is first written. */
   public void keep(DesiredTask task) throws IOException {
-    DurableFiles.write(
-        task.hasRestrictedEgress() ? restrictedFile(task.id()) : file(task.id()), Json.bytes(task));
+    DurableFiles.write(file(task.id()), Json.bytes(task));
   }
 
   /** The task, if this node accepted it since the machine booted, so that it may be running. */
@@ -112,12 +111,8 @@ public final class TaskSpecFiles {
   }
 
   private Path file(String taskId) {
-    Path restricted = restrictedFile(taskId);
+    // Up to 0.8, the file of a task with allow-to has this name.
+    Path restricted = directory.resolve(taskId + ".restricted.json");
     return Files.exists(restricted) ? restricted : directory.resolve(taskId + ".json");
-  }
-
-  /** meshd 0.6 does not find this file, and so cannot restart the task without its egress rules. */
-  private Path restrictedFile(String taskId) {
-    return directory.resolve(taskId + ".restricted.json");
   }
 }

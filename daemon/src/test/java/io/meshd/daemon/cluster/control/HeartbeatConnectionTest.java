@@ -126,7 +126,7 @@ final class HeartbeatConnectionTest extends ManagerAndNodes {
 
   /** The node's end of the connection closes only with the manager's, which waits for a request. */
   @Test
-  void olderManagerHasNone() throws Exception {
+  void serverWithoutTheProtocolGivesNone() throws Exception {
     try (ApiServer older =
         new ApiServer(new ApiServer.Settings(Map.of(), "1.24", "1.47", Duration.ofSeconds(10)))) {
       InetSocketAddress address =

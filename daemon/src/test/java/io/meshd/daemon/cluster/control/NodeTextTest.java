@@ -92,7 +92,6 @@ final class NodeTextTest extends ManagerAndNodes {
     }
   }
 
-  /** A node of 0.4 sends its description again until the state has the same. */
   @Test
   void nodeWithOddHostnameJoinsAndItsRepeatedDescriptionWritesNothing() throws Exception {
     String hostname = "w\u001b" + "1".repeat(50_000);

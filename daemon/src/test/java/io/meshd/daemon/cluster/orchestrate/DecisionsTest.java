@@ -548,10 +548,9 @@ class DecisionsTest {
             .toList());
   }
 
-  /** A node of 0.4, with format 12, drains for the whole grace period. */
   @ParameterizedTest
-  @CsvSource({"13, , 620", "13, 1h, 4210", "12, , 1210"})
-  void successorWaitsForDrainAndGracePeriod(String format, @Nullable String label, long seconds) {
+  @CsvSource({", 620", "1h, 4210"})
+  void successorWaitsForDrainAndGracePeriod(@Nullable String label, long seconds) {
     var plain = spec("web", 1);
     var task = plain.taskTemplate();
     var container = task.containerSpec().withStopGracePeriod(Duration.ofMinutes(10).toNanos());
@@ -565,11 +564,11 @@ class DecisionsTest {
             null,
             null,
             null);
-    cluster.status(1, NodeRecord.NodeState.DOWN); // a manager's format cannot fall
+
     cluster.done(createService("s", spec));
     sim.settle();
     TaskRecord old = sim.running().getFirst();
-    cluster.describe(old.nodeId(), Map.of("meshd.log-format", format));
+
     sim.stuck = each -> each.id().equals(old.id());
 
     cluster.done(

@@ -9,7 +9,6 @@ import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.SpecOutline;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.Test;
 /** The network over which ingress ports reach the tasks, and when that replaces them. */
 class PublishNetworkTest {
   private static final Map<String, String> ENCRYPTED = Map.of("encrypted", "");
-  private static final Map<String, String> OLDER = Map.of("meshd.log-format", "11");
 
   private final Simulation sim = new Simulation(2);
   private final TestCluster cluster = sim.cluster;
@@ -134,24 +132,6 @@ class PublishNetworkTest {
     cluster.done(
         new Command.AttachEndpoint(sim.at(), "e", "n1", "plain", "web", "vm", "/ns", null));
     assertTrue(fix().startsWith("attach the endpoint"), fix());
-  }
-
-  @Test
-  void upgradeReplacesNoTaskAndWarningNamesCommand() {
-    encryptIngress();
-    cluster.describe("n2", OLDER);
-    ServiceSpec spec = web(true, null);
-    deploy(spec);
-    assertEquals(List.of("ingress plain safe", "plain safe"), networks());
-    assertEquals("upgrade meshd on host2, then run `meshctl service update --force web`", fix());
-
-    List<String> before = sim.running().stream().map(TaskRecord::id).toList();
-    cluster.describe("n2", CommandFormat.labels());
-    deploy(spec);
-    assertEquals(before, sim.running().stream().map(TaskRecord::id).toList());
-    assertEquals("run `meshctl service update --force web`", fix());
-    deploy(spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1)));
-    assertNull(warning());
   }
 
   @Test

@@ -9,10 +9,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services.ServiceSpec;
-import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Filled;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
@@ -20,7 +18,6 @@ import io.meshd.daemon.state.machine.RuleSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -148,50 +145,22 @@ class SpecGatesTest {
         Json.MAPPER.convertValue(
             record.set("spec", Json.MAPPER.valueToTree(spec)), ServiceRecord.class);
     String all = "";
-    String own = "";
+
     for (int format = FIRST_RELEASE; format <= CommandFormat.CURRENT; format++) {
-      NodeRecord node = node(format);
-      String rule = RuleSupport.ignoredBy(node.description(), List.of(service), List.of());
+
+      String rule = RuleSupport.ignoredBy(node(format), List.of(service), List.of());
       if (rule != null) {
         all = " | all nodes %d: %s".formatted(format + 1, rule);
       }
-      String why =
-          new NodePicker(
-                  ClusterState.empty(),
-                  Instant.EPOCH,
-                  new NodeLoads(),
-                  new RemovedPorts(),
-                  new RecentFailures())
-              .pick(service, node)
-              .why();
-      if (why != null && why.contains("meshd too old")) {
-        own = " | task's node %d: %s".formatted(format + 1, why);
-      }
     }
-    return "managers " + formatOf(spec) + all + own;
+    return "managers " + formatOf(spec) + all;
   }
 
-  private static NodeRecord node(int format) {
-    Map<String, String> labels = Map.of("meshd.log-format", "" + format, NodeRecord.DOCKER, "1.99");
-    return new NodeRecord(
+  private static Nodes.NodeDescription node(int format) {
+    return new Nodes.NodeDescription(
         "n",
-        1,
-        TestCluster.AT,
-        TestCluster.AT,
-        new Nodes.NodeSpec(null, Map.of(), "worker", "active"),
-        new Nodes.NodeDescription(
-            "n",
-            new Nodes.Platform("x86_64", "linux"),
-            new Nodes.Resources(0, 0),
-            new Nodes.Engine("1", labels)),
-        "10.0.0.1",
-        "10.0.0.1:2377",
-        NodeRecord.NodeState.READY,
-        null,
-        0,
-        null,
-        null,
-        null,
-        null);
+        new Nodes.Platform("x86_64", "linux"),
+        new Nodes.Resources(0, 0),
+        new Nodes.Engine("1", Map.of("meshd.log-format", "" + format)));
   }
 }

@@ -46,7 +46,6 @@ class ElectionTest {
     boolean gossips = true;
     boolean able = true;
     boolean forwarded = true;
-    boolean older;
     boolean stopping;
     int cost;
 
@@ -95,8 +94,7 @@ class ElectionTest {
     }
 
     private void tick(Machine self) {
-      Claim own = self.participant.claim();
-      self.claim = self.older ? new Claim(own.role(), own.cost(), own.mac(), null) : own;
+      self.claim = self.participant.claim();
       List<Machine> neighbors =
           machines.stream()
               .filter(other -> other != self && other.onLink() && self.onLink())
@@ -119,7 +117,7 @@ class ElectionTest {
                   self.cost / 2,
                   self.cost % 2 == 1,
                   self.stopping || !self.able),
-              self.older ? List.of() : self.messages,
+              self.messages,
               self.heard,
               self.present,
               random.nextInt(4) == 0);
@@ -404,22 +402,6 @@ class ElectionTest {
           lan.machines.forEach(machine -> machine.cost = machine == serving ? 0 : NO_TASK);
           lan.runWithoutGap(7 * SECOND);
           lan.assertStays(serving, 20 * SECOND);
-        });
-  }
-
-  @Test
-  void uselessHolderLeavesTheAddressToNodesThatDoNotRespondOnTheLink() {
-    settled(
-        2,
-        lan -> {
-          Machine old = lan.holder();
-          lan.standbys().forEach(machine -> machine.older = true);
-          lan.run(SECOND);
-          old.gossips = false;
-          old.cost = NO_TASK;
-          lan.run(7 * SECOND);
-          assertNotSame(old, lan.holder());
-          lan.assertStays(lan.holder(), 20 * SECOND);
         });
   }
 

@@ -277,7 +277,7 @@ class GossipedAssignmentsTest {
             SignedStatement.sign(ca, "another cluster", edited),
             SignedStatement.sign(ClusterCa.create(), "cluster", "[9999]".getBytes(UTF_8)),
             new byte[] {1},
-            new byte[0])) { // as version 0.3 announces
+            new byte[0])) {
       peers.hear("n3", NET, "other1", presence(place("other1"), Bytes.owning(forged)));
       assertWebIs(Map.of("web1", place("web1").address()));
     }

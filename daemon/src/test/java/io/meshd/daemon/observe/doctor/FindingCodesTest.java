@@ -24,8 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class FindingCodesTest {
   /** Scripts depend on the codes: add new ones to the file, and never rename or remove one. */
@@ -83,53 +81,20 @@ class FindingCodesTest {
   }
 
   @Test
-  void mergesFindingsOfVersionWithoutCodes() throws IOException {
-    List<Finding> findings = new ArrayList<>();
-    for (int port = 1; port <= 10; port++) {
-      findings.add(old("warning", "nothing listens on " + port));
-    }
-    findings.add(old("warning", "something else"));
-
-    assertEquals(
-        List.of("unknown 10", "unknown 1"),
-        FindingGroups.merge(findings).stream().map(one -> one.code() + " " + one.count()).toList());
-  }
-
-  @ParameterizedTest
-  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-  void restrictedPortExplainsErrorOfEitherVersion(boolean oldProber, boolean oldOwner)
-      throws IOException {
+  void restrictedPortExplainsError() {
     NodeRecord node = requireNonNull(TestCluster.of(1).state().nodes().get("n1"));
     Notes notes = new Notes("n2", "firewall").on(node);
-    List<Finding> findings = new ArrayList<>();
     for (int port : List.of(80, 81)) {
-      if (oldProber) {
-        findings.add(old("error", "published port " + port + "/tcp is not reachable from n2 (x)"));
-      } else {
-        notes.port(port, "tcp").error(FindingCode.PORT_UNREACHABLE, "any words", "open it");
-      }
+      notes.port(port, "tcp").error(FindingCode.PORT_UNREACHABLE, "any words", "open it");
     }
-    if (oldOwner) {
-      findings.add(old("note", "published port 80/tcp is not reachable from n2 (a rule)"));
-    } else {
-      notes.port(80, "tcp").note(FindingCode.PORT_RESTRICTED, "other words", null);
-    }
-    findings.addAll(notes.findings());
+    notes.port(80, "tcp").note(FindingCode.PORT_RESTRICTED, "other words", null);
+    List<Finding> findings = new ArrayList<>(notes.findings());
 
     RestrictedPortCheck.removeExplained(findings);
 
     assertEquals(
         List.of("port_restricted [80/tcp]", "port_unreachable [81/tcp]"),
         findings.stream().map(one -> one.code() + " " + one.ports()).sorted().toList());
-  }
-
-  private static Finding old(String result, String text) throws IOException {
-    return Json.MAPPER.readValue(
-        """
-        {"Node": "host1", "Check": "firewall", "Result": "%s", "Text": "%s"}
-        """
-            .formatted(result, text),
-        Finding.class);
   }
 
   /** Programs of the released version read Mend, and so do its nodes. */

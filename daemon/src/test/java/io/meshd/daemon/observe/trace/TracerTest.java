@@ -199,7 +199,7 @@ class TracerTest {
     asked.clear();
     var _ = trace("web.1", "x.test");
     assertEquals(
-        List.of(neighbour, "10.9.0.1"),
+        List.of("10.9.0.1"),
         asked.stream().map(question -> ((Traces.Name) question).gateway()).toList());
   }
 

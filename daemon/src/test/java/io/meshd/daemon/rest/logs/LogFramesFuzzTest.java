@@ -20,21 +20,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The frames in which a node sends a task's log to the leader. */
 @Tag("network-input")
 class LogFramesFuzzTest {
-  private static final TaskLogs.Selection ALL =
-      new TaskLogs.Selection(-1, false, false, false, null, null);
 
   static Stream<byte[]> seeds() throws IOException {
     TaskLogs.Line line = new TaskLogs.Line(true, "text".getBytes(UTF_8), Instant.EPOCH, "a=b");
-    return Stream.of(
-        encode(line, true),
-        encode(line, false),
-        withParts("no-parts"),
-        withParts("no-time a=b text"));
+    return Stream.of(encode(line), withParts("no-parts"), withParts("no-time a=b text"));
   }
 
-  private static byte[] encode(TaskLogs.Line line, boolean parts) throws IOException {
+  private static byte[] encode(TaskLogs.Line line) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    LineFrames.write(out, line, parts);
+    LineFrames.write(out, line);
     return out.toByteArray();
   }
 
@@ -51,8 +45,7 @@ class LogFramesFuzzTest {
   void readsOrRefuses(byte[] input) throws IOException {
     InputStream stream = new ByteArrayInputStream(input);
     for (TaskLogs.Line line = next(stream); line != null; line = next(stream)) {
-      TaskLogs.Line again =
-          Objects.requireNonNull(next(new ByteArrayInputStream(encode(line, true))));
+      TaskLogs.Line again = Objects.requireNonNull(next(new ByteArrayInputStream(encode(line))));
       assertEquals(line.stderr(), again.stderr());
       assertEquals(line.time(), again.time());
       assertArrayEquals(line.text(), again.text());
@@ -61,7 +54,7 @@ class LogFramesFuzzTest {
 
   private static TaskLogs.@Nullable Line next(InputStream stream) {
     try {
-      return LineFrames.read(stream, "n2", ALL);
+      return LineFrames.read(stream, "n2");
     } catch (IOException refused) {
       return null;
     }

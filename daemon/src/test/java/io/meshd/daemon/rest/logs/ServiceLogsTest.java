@@ -37,8 +37,6 @@ final class ServiceLogsTest extends ApiOnSocket {
   private @Nullable IOException refusal;
 
   /** Whether n2 has a version that knows no times. */
-  private boolean earlier;
-
   private volatile String asked = "";
 
   /** Stands for n2 without power: connections stay open, and nothing comes. */
@@ -56,12 +54,9 @@ final class ServiceLogsTest extends ApiOnSocket {
     asked = path;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     byte[] text = "there is".getBytes(StandardCharsets.UTF_8);
-    if (earlier) {
-      LogFrames.write(log, false, text, text.length);
-    } else {
-      Instant time = path.contains("times=true") ? TIME : null;
-      LineFrames.write(log, new TaskLogs.Line(false, text, time, "tag=a%2Cb"), true);
-    }
+
+    Instant time = path.contains("times=true") ? TIME : null;
+    LineFrames.write(log, new TaskLogs.Line(false, text, time, "tag=a%2Cb"));
     return new ByteArrayInputStream(log.toByteArray());
   }
 
@@ -143,16 +138,6 @@ final class ServiceLogsTest extends ApiOnSocket {
   void followingEndsAtGivenTime() throws IOException {
     runService(SERVICE);
     assertEquals("1 there is\n", frames(LOGS + "&follow=1&until=1700000000"));
-  }
-
-  @Test
-  void earlierVersionGivesLinesWithoutTimesOnly() throws IOException {
-    earlier = true;
-    runService(SERVICE);
-    assertEquals("1 there is\n", frames(LOGS));
-    String reason = "node host2 runs an older meshd version that does not support log timestamps";
-    assertEquals(incomplete(reason), frames(LOGS + "&timestamps=1"));
-    assertEquals(incomplete(reason), frames(LOGS + "&since=1"));
   }
 
   @Test

@@ -13,9 +13,7 @@ import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.GoClient;
-import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.state.TestCluster;
-import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -232,27 +230,6 @@ final class LabelSettingsTest extends ApiOnSocket {
         "only on overlay networks", network(deny + ",'Driver':'macvlan','Scope':'swarm'"));
     assertEquals(201, network("'Labels':{'IO.meshd.Default-Policy':' Deny'}").status());
     assertEquals("deny", machine.network("n").defaultPolicy());
-  }
-
-  @Test
-  void settingsAreRefusedWhileManagerWouldIgnoreThem() throws IOException {
-    TestCluster older = TestCluster.withOlderManager();
-    older.done(TestCluster.createNetwork("net", "ov1"));
-    older.done(
-        new Command.CreateService(
-            TestCluster.AT,
-            "s1",
-            Json.MAPPER.treeToValue(
-                service("io.meshd.endpoint-affinity", "client-ip"), Services.ServiceSpec.class)));
-    serve(TestSwarm.leader(older));
-    String named = "must be known to every manager, but meshd is too old on host1";
-    assertRefused(named, create(service("io.meshd.endpoint-eject", "no").put("Name", "b")));
-    ObjectNode field = service().put("Name", "b");
-    field.withObject(FIRST_PORT).putArray("allow");
-    assertRefused("the setting allow " + named, create(field));
-    assertRefused(named, network("'Labels':{'io.meshd.default-policy':'deny'}"));
-    String update = "/services/web/update?version=" + older.service("web").version();
-    assertEquals(200, call("POST", update, spec().toString()).status());
   }
 
   @ParameterizedTest

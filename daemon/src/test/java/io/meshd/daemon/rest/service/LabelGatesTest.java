@@ -1,13 +1,12 @@
 package io.meshd.daemon.rest.service;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
-import io.meshd.api.Services;
+import io.meshd.api.VersionFloor;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.TestSwarm;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.Map;
@@ -16,35 +15,36 @@ import org.junit.jupiter.api.Test;
 
 /** Labels without a field in the spec, while a manager is too old for them. */
 final class LabelGatesTest extends ApiOnSocket {
-  private static final String WAITING =
-      SERVICE.replace("\"Labels\":{}", "\"Labels\":{\"io.meshd.wait-for\":\"db\"}");
 
-  private final TestCluster older = TestCluster.withOlderManager();
+  private final TestCluster older = TestCluster.of(0);
 
   @BeforeEach
   void serveOlderManager() throws IOException {
-    older.describe("n1", Map.of("meshd.log-format", "13"));
+    older.node(1, Map.of("meshd.log-format", "15"));
     serve(TestSwarm.leader(older));
   }
 
   @Test
-  void refusesNewWaitFor() throws IOException {
-    assertTooOld("wait-for", "/services/create", WAITING);
-    createService();
-    assertTooOld("wait-for", update("/services/web"), WAITING);
+  void refusesEverySpecWhileAManagerIsBelowTheVersionFloor() throws IOException {
+    String refusal =
+        "rpc error: code = FailedPrecondition desc = meshd on host1 is older than %s: upgrade it there, or remove the node"
+            .formatted(VersionFloor.RELEASE);
 
-    older.describe("n1", Map.of("meshd.log-format", "14"));
-    assertEquals(200, call("POST", update("/services/web"), WAITING).status());
+    assertRefused(400, refusal, "POST", "/services/create", SERVICE);
+    assertRefused(
+        400, refusal, "POST", "/networks/create", "{\"Name\":\"n\",\"Driver\":\"overlay\"}");
   }
 
   @Test
-  void refusesComposesLifeCycle() throws IOException {
-    older.describe("n1", Map.of("meshd.log-format", "15"));
+  void namesTheWorkerThatBlocksTheFormatOfALabel() throws IOException {
+    older.node(2, Map.of("meshd.log-format", "15"));
+    older.describe("n1", CommandFormat.labels());
     ObjectNode spec = (ObjectNode) Json.MAPPER.readTree(SERVICE);
-    spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.PLAIN, "true");
+    spec.withObject("/Labels").put(ComposeLabels.STOPPED_FOR, "migrate");
+
     assertRefused(
         400,
-        "meshd on host1 is too old for meshd.compose.plain: upgrade all managers first",
+        "rpc error: code = FailedPrecondition desc = this change requires Raft log format 17, but meshd on host2 is older than 0.8: upgrade it there, or remove the node",
         "POST",
         "/services/create",
         spec.toString());
@@ -61,38 +61,5 @@ final class LabelGatesTest extends ApiOnSocket {
         "POST",
         "/services/create",
         spec.toString());
-  }
-
-  /** Versions that accepted any label wrote such entries, which must replay. */
-  @Test
-  void storedWaitForNeedsNoNewerFormat() throws IOException {
-    createNetwork();
-    older.done(
-        TestCluster.createService("s", Json.MAPPER.readValue(WAITING, Services.ServiceSpec.class)));
-    assertEquals(
-        200, call("POST", update("/services/web"), WAITING.replace("db", "cache")).status());
-  }
-
-  @Test
-  void refusesReplaceableOnlyWithNewContent() throws IOException {
-    String config =
-        "{\"Name\":\"c\",\"Labels\":{\"io.meshd.replaceable\":\"true\"},\"Data\":\"YQ==\"}";
-    assertEquals(201, call("POST", "/configs/create", config).status());
-    assertEquals(200, call("POST", update("/configs/c"), config).status());
-    assertTooOld("replaceable", update("/configs/c"), config.replace("YQ==", "Yg=="));
-    assertTooOld("replaceable", update("/configs/c"), config.replace("YQ==", ""));
-  }
-
-  private String update(String path) throws IOException {
-    return path + "/update?version=" + get(path).at("/Version/Index");
-  }
-
-  private void assertTooOld(String label, String path, String body) throws IOException {
-    assertRefused(
-        400,
-        "meshd on host1 is too old for io.meshd." + label + ": upgrade all managers first",
-        "POST",
-        path,
-        body);
   }
 }

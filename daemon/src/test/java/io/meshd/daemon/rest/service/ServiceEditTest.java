@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.GoClient;
@@ -21,7 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Edits of a service made with meshctl, by clients that do not know all of its fields. */
 final class ServiceEditTest extends ApiOnSocket {
-  private static final Map<String, String> MESHCTL = Map.of("User-Agent", "meshctl");
+  private static final Map<String, String> MESHCTL =
+      Map.of("User-Agent", ServiceSetting.USER_AGENT);
 
   /**
    * A spec with everything that Go drops when it sends it back, and with parts that clients write

@@ -44,6 +44,7 @@ class StateCodecTest {
             1,
             null,
             null,
+            null,
             null),
         old.nodes(),
         old.networks()

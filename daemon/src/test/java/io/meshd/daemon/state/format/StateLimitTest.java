@@ -186,19 +186,6 @@ final class StateLimitTest {
   }
 
   @Test
-  void limitIsLowerWhileAnEarlierNodeIsInTheCluster() {
-    assertEquals(256 * MIB, StateLimit.of(cluster.state()).bytes());
-    cluster.describe("n3", Map.of("meshd.log-format", "8"));
-    assertEquals(
-        new StateLimit(
-            8 * MIB, "upgrade or remove node host3, whose older meshd version cannot hold more"),
-        StateLimit.of(cluster.state()));
-    refusal(config("large", 65));
-    cluster.describe("n3", CommandFormat.labels());
-    passes(config("large", 65));
-  }
-
-  @Test
   void limitFollowsSmallestManagerAndTooSmallNodeIsNotPromoted() {
     announceHeap("n2", 96 * MIB);
     assertEquals(256 * MIB, StateLimit.of(cluster.state()).bytes());

@@ -61,6 +61,7 @@ public final class LeaderState {
               0,
               null,
               null,
+              null,
               null),
           HashTreePMap.empty(),
           HashTreePMap.empty(),

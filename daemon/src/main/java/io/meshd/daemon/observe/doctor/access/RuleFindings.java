@@ -11,7 +11,6 @@ import io.meshd.daemon.network.forwarding.ForeignClients;
 import io.meshd.daemon.network.forwarding.PolicyCompiler;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -211,7 +210,7 @@ public final class RuleFindings {
       return;
     }
     List<String> unlabelled = hostnames(state, node -> label.siteOf(node).isEmpty());
-    List<String> older = hostnames(state, node -> !node.knows(CommandFormat.SITES));
+
     String start = "service %s: endpoint-prefer-same has no effect on ".formatted(service.name());
     if (!unlabelled.isEmpty()) {
       notes.warning(
@@ -220,12 +219,6 @@ public final class RuleFindings {
               + "nodes without the label %s: %s"
                   .formatted(label.name(), String.join(", ", unlabelled)),
           "add the label with `meshctl node update --label-add KEY=VALUE NODE`, or correct its name");
-    }
-    if (!older.isEmpty()) {
-      notes.warning(
-          FindingCode.LABEL_IGNORED,
-          start + "nodes with an older meshd: " + String.join(", ", older),
-          "upgrade meshd on these nodes");
     }
   }
 

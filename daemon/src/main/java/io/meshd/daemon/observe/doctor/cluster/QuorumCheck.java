@@ -62,7 +62,7 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
     return !knowsLeader(1, LIMIT); // with padding, the first responses are not reused
   }
 
-  /** A worker asks the managers. One with 0.4 does not say, and is assumed to know a leader. */
+  /** A worker asks the managers. */
   private boolean knowsLeader(int padding, Duration limit) throws InterruptedException {
     if (!isWorker()) {
       return !leaderless.getAsBoolean();

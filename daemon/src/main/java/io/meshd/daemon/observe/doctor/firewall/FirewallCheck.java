@@ -165,7 +165,6 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
     }
   }
 
-  /** A leader with 0.4 compares these texts up to the parenthesis. */
   static String unreachableText(int port, String asker, String cause) {
     return "published port %d/tcp is not reachable from %s (%s)".formatted(port, asker, cause);
   }

@@ -65,7 +65,7 @@ public final class FirewallRulesCheck {
     List<Finding> findings = new ArrayList<>();
     for (var answer : NodeRequests.ask(nodes, NODES_LIMIT, question)) {
       Checkup checkup = answer.answer();
-      if (checkup != null && checkup.hasOnly("firewall")) {
+      if (checkup != null) {
         checked.addAll(checkup.nodes());
         findings.addAll(checkup.findings());
       }

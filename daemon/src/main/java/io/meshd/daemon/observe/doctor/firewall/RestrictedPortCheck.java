@@ -1,7 +1,6 @@
 package io.meshd.daemon.observe.doctor.firewall;
 
 import io.meshd.api.Checkups.Finding;
-import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.host.firewall.HostFirewall;
@@ -24,8 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -38,8 +35,6 @@ public record RestrictedPortCheck(
     implements Check {
   private static final String FIX =
       "nothing, if the port is meant only for certain clients; otherwise change that rule";
-  private static final Pattern TEXT_OF_0_4 =
-      Pattern.compile("published port (\\d+/tcp) is not reachable from \\S+ \\(");
 
   @Override
   public void run(Notes notes) throws IOException {
@@ -120,7 +115,7 @@ public record RestrictedPortCheck(
 
   /** Removes the errors that a finding of this check explains from the findings of all nodes. */
   public static void removeExplained(List<Finding> findings) {
-    findings.replaceAll(RestrictedPortCheck::withCode);
+
     Set<NodePorts> explained =
         findings.stream()
             .filter(finding -> finding.is(FindingCode.PORT_RESTRICTED))
@@ -135,24 +130,5 @@ public record RestrictedPortCheck(
     static NodePorts of(Finding finding) {
       return new NodePorts(finding.node(), finding.ports());
     }
-  }
-
-  /** Gives these two findings their codes if they come from 0.4, whose texts no longer change. */
-  private static Finding withCode(Finding finding) {
-    Matcher text = TEXT_OF_0_4.matcher(finding.text());
-    if (!finding.is(FindingCode.UNKNOWN) || !text.lookingAt()) {
-      return finding;
-    }
-    return Finding.of(
-        finding.node(),
-        finding.check(),
-        finding.result(),
-        finding.result() == Result.ERROR
-            ? FindingCode.PORT_UNREACHABLE
-            : FindingCode.PORT_RESTRICTED,
-        Finding.subjectOf(finding.node()),
-        List.of(text.group(1)),
-        finding.text(),
-        finding.mend());
   }
 }
