@@ -33,7 +33,7 @@ final class NodeFindings {
     for (NodeRecord node : state.nodes().values()) {
       Notes notes = all.on(node);
       if (node.belowVersionFloor()) {
-        reportTooOld(node, state, notes);
+        reportTooOld(node, state, all.of("version").on(node));
       }
       String status = NodeWords.status(node) + NodeWords.lostServices(node, state);
       Throwable failure = failures.get(node.id());
