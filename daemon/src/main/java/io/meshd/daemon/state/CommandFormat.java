@@ -164,6 +164,9 @@ public final class CommandFormat {
   /** Tasks that outlive their process, and report its exits. */
   public static final int KEPT_CONTAINERS = 17;
 
+  /** Plain Compose services whose slot addresses meshd allocates. */
+  public static final int KEPT_ADDRESSES = 17;
+
   /** The tasks of {@code service run}, and nodes that attach a manager's user to them. */
   public static final int ONE_OFF_TASKS = 17;
 

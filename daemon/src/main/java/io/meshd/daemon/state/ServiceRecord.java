@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param deploy null if no deploy by meshctl has changed the service
  * @param ingressSource true once its ports follow {@link IngressSource}; null before, as 0.8 stores
  *     them
+ * @param keptAddresses null unless it is a plain Compose service without virtual IPs
  */
 public record ServiceRecord(
     String id,
@@ -54,7 +55,8 @@ public record ServiceRecord(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DeployMark deploy) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DeployMark deploy,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable KeptAddresses keptAddresses) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -67,7 +69,7 @@ public record ServiceRecord(
   public static ServiceRecord unstored(String id, Services.ServiceSpec spec) {
     return new ServiceRecord(
         id, 0, "", "", spec, null, 0, 0, List.of(), List.of(), null, null, null, null, null, null,
-        null, null, null, null);
+        null, null, null, null, null);
   }
 
   public String name() {
@@ -84,6 +86,13 @@ public record ServiceRecord(
 
   public Map<Long, SlotMove> moves() {
     return slotMoves == null ? Map.of() : slotMoves;
+  }
+
+  /** The addresses on a network that are reserved for its slots, chosen or kept. */
+  public List<String> slotAddresses(NetworkRecord network) {
+    List<String> chosen = ChosenAddresses.on(network, spec).slots();
+    Attachment kept = keptAddresses == null ? null : keptAddresses.on(network.id());
+    return kept == null || !chosen.isEmpty() ? chosen : List.of(kept.address());
   }
 
   /** This record without its {@link #homes}, {@link #pulls} and {@link #moves}. */
@@ -265,6 +274,7 @@ public record ServiceRecord(
     public @Nullable Map<Long, SlotMove> slotMoves = ServiceRecord.this.slotMoves;
     public @Nullable Boolean ingressSource = ServiceRecord.this.ingressSource;
     public @Nullable DeployMark deploy = ServiceRecord.this.deploy;
+    public @Nullable KeptAddresses keptAddresses = ServiceRecord.this.keptAddresses;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -294,7 +304,8 @@ public record ServiceRecord(
           imagePulls,
           slotMoves,
           ingressSource,
-          deploy);
+          deploy,
+          keptAddresses);
     }
   }
 

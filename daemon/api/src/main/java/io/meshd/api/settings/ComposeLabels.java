@@ -46,6 +46,12 @@ public final class ComposeLabels {
    */
   public static final String PLAIN = "meshd.compose.plain";
 
+  /**
+   * On the containers of a plain service: its name resolves to them from their start. With the
+   * endpoint mode dnsrr, the managers pass one set of addresses from task to task.
+   */
+  public static final String OWN_ADDRESS = "meshd.compose.own-address";
+
   /** On containers: their name at the Engine while they run. */
   public static final String CONTAINER_NAME = "meshd.compose.container-name";
 
@@ -90,6 +96,10 @@ public final class ComposeLabels {
 
   public static boolean isPlain(Services.TaskSpec task) {
     return ofContainer(task, PLAIN) != null;
+  }
+
+  public static boolean hasOwnAddress(Services.TaskSpec task) {
+    return ofContainer(task, OWN_ADDRESS) != null;
   }
 
   public static boolean keepsVolumes(Services.TaskSpec task) {

@@ -6,6 +6,7 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.KeptAddresses;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -183,7 +184,7 @@ final class ServiceTasks {
       return heldBack;
     }
     if (addresses == null) {
-      addresses = SlotAddresses.of(state, service.spec());
+      addresses = SlotAddresses.of(state, service);
     }
     String obstacle = addresses.obstacle(slot.number);
     return obstacle == null ? placement.pick(slot, task, leaving) : picker.postpone(obstacle);
@@ -192,7 +193,7 @@ final class ServiceTasks {
   /**
    * Adds missing slots: those that have a volume, then the lowest free numbers. Removes surplus
    * slots with their history, after their tasks have drained. With slot addresses, these are the
-   * slots above the replicas.
+   * slots above the replicas. The slot with the kept addresses comes first and goes last.
    */
   private void scale(Map<Long, Slot> bySlot, long wanted, int newSlots) {
     if (SlotAddresses.isUsedBy(service.spec())) {
@@ -202,6 +203,10 @@ final class ServiceTasks {
           .forEach(slot -> remove(slot, bySlot));
     }
     long now = Math.min(wanted, bySlot.size() + newSlots);
+    KeptAddresses kept = now == 0 ? null : service.keptAddresses();
+    if (kept != null && newSlots > 0) {
+      bySlot.putIfAbsent(kept.slot(), new Slot(kept.slot(), "", List.of()));
+    }
     if (homes.hold() && !SlotAddresses.isUsedBy(service.spec())) {
       service.homes().keySet().stream()
           .sorted()
@@ -219,7 +224,11 @@ final class ServiceTasks {
     }
     List<Slot> order =
         homes.hold() ? homes.removalOrder(bySlot.values()) : removalOrder(bySlot.values());
-    order.stream().limit(surplus).toList().forEach(slot -> remove(slot, bySlot));
+    order.stream()
+        .filter(slot -> kept == null || slot.number != kept.slot())
+        .limit(surplus)
+        .toList()
+        .forEach(slot -> remove(slot, bySlot));
   }
 
   private void remove(Slot slot, Map<Long, Slot> bySlot) {

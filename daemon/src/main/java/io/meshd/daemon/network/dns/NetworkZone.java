@@ -90,6 +90,18 @@ final class NetworkZone {
     return all.computeIfAbsent(id, _ -> new Group());
   }
 
+  /** A zone in which only this task has its service's names. */
+  static Zone ofTask(ClusterState state, NetworkRecord network, TaskRecord task) {
+    Zone.Builder zone = builder(network);
+    ServiceRecord service = state.services().get(task.serviceId());
+    if (service != null) {
+      ServiceNames names = new ServiceNames(state, network.id());
+      names.addFallback(task);
+      names.addTo(zone, service);
+    }
+    return zone.build();
+  }
+
   private static Zone.Builder builder(NetworkRecord network) {
     Zone.Builder builder =
         new Zone.Builder(

@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.dns;
 
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -19,6 +20,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compiles the DNS names that one node serves from the cluster's state: the zones of all networks
@@ -95,7 +98,7 @@ final class ZoneCompiler {
               List<Attachment> order =
                   container ? inDockerOrder(attachments) : beginWith(attachment, attachments);
               DnsClient client =
-                  new DnsClient(name, zonesOf(order, zones), resolvers)
+                  new DnsClient(name, withOwnNames(task, order, zonesOf(order, zones)), resolvers)
                       .inSandbox(sandbox)
                       .inTask(taskNetns);
               clients
@@ -113,6 +116,25 @@ final class ZoneCompiler {
                     new NetworkNames(
                         network(id).gateway(), Map.copyOf(clients.getOrDefault(id, Map.of())))));
     return List.copyOf(names);
+  }
+
+  /**
+   * A stopped container has its service's names only for itself: after {@code docker start} it may
+   * look them up before this node knows that it runs.
+   */
+  private List<Zone> withOwnNames(
+      @Nullable TaskRecord task, List<Attachment> order, List<Zone> zones) {
+    if (task == null
+        || !task.status().staysStopped()
+        || task.status().started()
+        || !ComposeLabels.hasOwnAddress(task.spec())) {
+      return zones;
+    }
+    Stream<Zone> own =
+        order.stream()
+            .filter(this::hasNames)
+            .map(at -> NetworkZone.ofTask(state, network(at.networkId()), task));
+    return Stream.concat(own, zones.stream()).toList();
   }
 
   private boolean hasNames(Attachment attachment) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.dns;
 
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -108,9 +109,17 @@ final class ZonePartCompiler {
     }
     if (named.include(task)) {
       services.add(task);
-    } else if (task.running() || isBeingReplaced(task, ofService)) {
+    } else if (task.running() || isBeingReplaced(task, ofService) || isNamedEarly(task)) {
       services.addFallback(task);
     }
+  }
+
+  /**
+   * Whether the task has its service's names before it runs and between its runs, so that it can
+   * bind to them. As under Compose, a container that stays stopped has none.
+   */
+  private static boolean isNamedEarly(TaskRecord task) {
+    return ComposeLabels.hasOwnAddress(task.spec()) && !task.status().staysStopped();
   }
 
   /**

@@ -4,7 +4,6 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;
-import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
@@ -120,9 +119,7 @@ final class AddressPools {
                     .filter(vip -> vip.networkId().equals(id))
                     .forEach(vip -> reserve(pool, block, ServiceRecord.address(vip))));
     for (ServiceRecord service : groups.servicesReserving(draft, id)) {
-      ChosenAddresses.on(network, service.spec())
-          .slots()
-          .forEach(a -> reserve(pool, block, Ipv4.parse(a)));
+      service.slotAddresses(network).forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     }
     RollbackAddresses.on(draft, network).keySet().forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     groups

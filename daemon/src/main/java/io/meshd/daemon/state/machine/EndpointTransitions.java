@@ -2,7 +2,6 @@ package io.meshd.daemon.state.machine;
 
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.Attachment;
-import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -198,7 +197,7 @@ final class EndpointTransitions {
   /** Names the service that reserves an address: no list of tasks may show it. */
   private static String reservation(Draft draft, NetworkRecord network, String address) {
     return draft.groups.servicesReserving(draft, network.id()).stream()
-        .filter(service -> ChosenAddresses.on(network, service.spec()).slots().contains(address))
+        .filter(service -> service.slotAddresses(network).contains(address))
         .map(service -> " is a slot address of service " + service.name())
         .findFirst()
         .or(

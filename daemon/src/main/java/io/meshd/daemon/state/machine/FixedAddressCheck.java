@@ -137,10 +137,12 @@ final class FixedAddressCheck {
             holders.put(address, "reserved until the update of service " + name + " has ended"));
     for (ServiceRecord service : draft.groups.servicesReserving(draft, id)) {
       if (!service.name().equals(spec.name())) {
-        List<String> slots = ChosenAddresses.on(network, service.spec()).slots();
+        List<String> slots = service.slotAddresses(network);
+        long first = service.keptAddresses() == null ? 1 : service.keptAddresses().slot();
         for (int i = 0; i < slots.size(); i++) {
           holders.put(
-              slots.get(i), "reserved for slot %s of service %s".formatted(i + 1, service.name()));
+              slots.get(i),
+              "reserved for slot %s of service %s".formatted(first + i, service.name()));
         }
       }
     }

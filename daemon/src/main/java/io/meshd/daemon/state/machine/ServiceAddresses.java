@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.KeptAddresses;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Outcome;
@@ -62,29 +63,41 @@ final class ServiceAddresses {
 
   /**
    * The service's virtual IPs after an update, followed by those on removed networks: as in Swarm,
-   * tasks from before the update keep their clients there until they are replaced.
+   * tasks from before the update keep their clients there until they are replaced. The same holds
+   * for a virtual IP that becomes one of the {@link KeptAddresses}.
+   *
+   * @param updated with its new spec and kept addresses, and its old virtual IPs
    */
-  static List<Services.VirtualIp> updatedVirtualIps(
-      Draft draft, Services.ServiceSpec spec, ServiceRecord old) {
-    List<Services.VirtualIp> vips = virtualIps(draft, spec, old.virtualIps());
+  static List<Services.VirtualIp> updatedVirtualIps(Draft draft, ServiceRecord updated) {
+    List<Services.VirtualIp> vips = virtualIps(draft, updated.spec(), updated.virtualIps());
     Set<String> networks = new HashSet<>();
-    ServiceSpecs.networks(spec).forEach(network -> networks.add(network.target()));
-    old.virtualIps().stream()
-        .filter(vip -> !networks.contains(vip.networkId()))
+    ServiceSpecs.networks(updated.spec()).forEach(network -> networks.add(network.target()));
+    KeptAddresses kept = updated.keptAddresses();
+    updated.virtualIps().stream()
+        .filter(vip -> !networks.contains(vip.networkId()) || (kept != null && kept.includes(vip)))
         .filter(vip -> !draft.network(vip.networkId()).ingress()) // clients use published ports
-        .filter(vip -> isReached(draft, old, vip))
+        .filter(vip -> isReached(draft, updated, vip))
         .forEach(vips::add);
     return vips;
   }
 
-  /** Whether a task of the service has an address on the virtual IP's network. */
+  /**
+   * Whether a task of the service has an address on the virtual IP's network. If a slot waits for
+   * that virtual IP, only its own task counts, and none on a lost node.
+   */
   private static boolean isReached(Draft draft, ServiceRecord service, Services.VirtualIp vip) {
+    KeptAddresses kept = service.keptAddresses();
     return draft.groups.tasksOfService(draft, service.id()).stream()
+        .filter(
+            task ->
+                kept == null
+                    || !kept.includes(vip)
+                    || (task.slot() == kept.slot() && !task.isOnLostNode(draft.nodes)))
         .flatMap(task -> task.attachments().stream())
         .anyMatch(attachment -> attachment.networkId().equals(vip.networkId()));
   }
 
-  /** Frees virtual IPs on removed networks where their services have no tasks any more. */
+  /** Frees the virtual IPs that only outdated tasks needed, once these have ended. */
   static void freeUnreached(Draft draft) {
     for (ServiceRecord service : draft.groups.servicesOnRemovedNetworks(draft)) {
       int own = service.ownVirtualIps().size();

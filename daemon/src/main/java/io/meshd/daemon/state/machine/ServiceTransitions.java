@@ -49,6 +49,8 @@ final class ServiceTransitions {
     if (draft.services.containsKey(command.id())) {
       throw Refusal.alreadyExists("service with ID " + command.id() + " already exists");
     }
+    ServiceRecord.Edit empty = ServiceRecord.unstored(command.id(), spec).new Edit();
+    empty.volumeHomes = command.homes();
     put(
         draft,
         new ServiceRecord(
@@ -73,7 +75,8 @@ final class ServiceTransitions {
             SourceChanges.ingressSource(draft, spec),
             command.deploy() == null
                 ? null
-                : new DeployMark(command.deploy(), draft.version(), true)));
+                : new DeployMark(command.deploy(), draft.version(), true),
+            KeptAddressAllocator.allocate(draft, spec, empty.build())));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
   }
@@ -107,13 +110,14 @@ final class ServiceTransitions {
     if (published != null && !published.equals(publishNetwork(draft, old.spec()))) {
       edit.specVersion = versionOnNetwork(draft, old, edit.specVersion, published, stays);
     }
-    edit.specVersion = SlotAddresses.specVersion(draft, old, spec, edit.specVersion, stays);
+    edit.keptAddresses = KeptAddressAllocator.allocate(draft, spec, old);
+    edit.specVersion = SlotAddresses.specVersion(draft, old, edit.build(), stays);
     if (draft.means(CommandFormat.EARLIER_PORTS)) {
       edit.earlierPorts = earlierPorts(draft, old, edit);
     }
     edit.virtualIps =
         draft.means(CommandFormat.REMOVED_NETWORKS)
-            ? ServiceAddresses.updatedVirtualIps(draft, spec, old)
+            ? ServiceAddresses.updatedVirtualIps(draft, edit.build())
             : ServiceAddresses.virtualIps(draft, spec, old.virtualIps());
     Long iteration = old.jobIteration();
     if (iteration == null) {

@@ -36,7 +36,7 @@ final class StateGroups {
   private final RecordGroups<ServiceRecord> servicesReserving =
       new RecordGroups<>(
           service ->
-              SlotAddresses.isUsedBy(service.spec())
+              SlotAddresses.areReservedBy(service)
                   ? ServiceSpecs.networks(service.spec()).stream().map(one -> one.target()).toList()
                   : List.of());
   private final RecordGroups<ServiceRecord> servicesThatReserved =
@@ -93,7 +93,7 @@ final class StateGroups {
     return servicesByNetwork.of(draft.services, networkId);
   }
 
-  /** Services with a virtual IP on a network that an update removed. */
+  /** Services with a virtual IP that only tasks from before an update need. */
   List<ServiceRecord> servicesOnRemovedNetworks(Draft draft) {
     return servicesOnRemovedNetworks.of(draft.services, "");
   }

@@ -37,7 +37,7 @@ final class TaskTransitions {
       throw Refusal.outOfSequence();
     }
     List<NetworkRecord> networks = ServiceAddresses.taskNetworks(draft, service.spec());
-    SlotAddresses fixed = SlotAddresses.of(draft, service.spec());
+    SlotAddresses fixed = SlotAddresses.of(draft, service);
     for (Command.NewTask task : command.tasks()) {
       if (draft.tasks.containsKey(task.id())) {
         throw Refusal.alreadyExists("task " + task.id() + " already exists");
@@ -152,7 +152,7 @@ final class TaskTransitions {
         continue;
       }
       SlotAddresses fixed =
-          byService.computeIfAbsent(service.id(), _ -> SlotAddresses.of(draft, service.spec()));
+          byService.computeIfAbsent(service.id(), _ -> SlotAddresses.of(draft, service));
       Placement placement =
           task.attachments().isEmpty()
               ? place(

@@ -120,6 +120,12 @@ public final class AddressUsage {
         .forEach(one -> all.put(one.networkId(), Ipv4.parse(one.address())));
     for (ServiceRecord service : state.services().values()) {
       service.virtualIps().forEach(vip -> all.put(vip.networkId(), ServiceRecord.address(vip)));
+      if (service.keptAddresses() != null) {
+        service
+            .keptAddresses()
+            .attachments()
+            .forEach(at -> all.put(at.networkId(), Ipv4.parse(at.address())));
+      }
       for (ChosenAddresses chosen : ChosenAddresses.of(service.spec(), state.networks())) {
         chosen.slots().forEach(slot -> all.put(chosen.network().id(), Ipv4.parse(slot)));
       }

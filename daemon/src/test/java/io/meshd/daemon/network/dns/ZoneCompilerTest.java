@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.network.dns.TestQuery.Answer;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -126,6 +131,30 @@ class ZoneCompilerTest {
     assertEquals(web, addresses("tasks.web"));
     assertEquals(web, addresses("tasks.db"));
     assertEquals(web, addresses("tasks.web.mynet"));
+  }
+
+  @Test
+  void plainServiceHasItsNameBeforeItRunsAndWhileStoppedOnlyForItself() {
+    ObjectNode spec = Json.MAPPER.valueToTree(cluster.service("rr").spec());
+    spec.put("Name", "own").withObject("/EndpointSpec").remove("Ports");
+    spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.OWN_ADDRESS, "true");
+    cluster.done(
+        TestCluster.createService("own", Json.MAPPER.convertValue(spec, ServiceSpec.class)));
+    cluster.tasks("own", "n1", "owntask");
+    assertEquals(addressesOf("owntask"), addresses("own"));
+
+    for (boolean staysStopped : List.of(false, true)) {
+      String at = cluster.task("owntask").createdAt();
+      var exits =
+          new TaskExits(1, List.of(new TaskExits.Run(at, at, "failed", 1, false)), staysStopped);
+      var status =
+          new TaskRecord.Status(TaskState.STARTING, at, null, null, null, null).withExits(exits);
+      cluster.done(new Command.ReportTasks(at, List.of(new Command.Report("owntask", status))));
+      assertEquals(staysStopped ? List.of() : addressesOf("owntask"), addresses("own"));
+      assertEquals(
+          addressesOf("owntask"),
+          TestQuery.of("own", DnsRecordType.A).ask(client("owntask")).addresses());
+    }
   }
 
   @Test

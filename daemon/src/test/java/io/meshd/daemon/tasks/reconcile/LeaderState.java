@@ -316,6 +316,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     put(service);
   }
