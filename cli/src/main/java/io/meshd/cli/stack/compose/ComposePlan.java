@@ -237,6 +237,7 @@ public final class ComposePlan implements DeployPlan {
       }
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
+      OwnAddress.apply(service, options.services().isEmpty());
     }
     new TiedReservations(stack, report).check(node.id(), services.values());
     root.ignore("name");

@@ -71,9 +71,9 @@ record ProjectNames(String stack, Map<String, PlannedService> services) {
   }
 
   /**
-   * A service's name is its virtual IP, to which no task can bind, and which leads to no task
-   * before that is healthy. So a service that needs to find itself by name gets that as its host
-   * name.
+   * No task can bind to a virtual IP, and it leads to no task before that is healthy. So a service
+   * that needs to find itself by name gets that as its hostname. One with an {@link OwnAddress}
+   * gets it too, because its data may be named after the hostname that it had under 0.8.
    */
   void setHostname(PlannedService service) {
     Setting file = service.file;
