@@ -235,4 +235,41 @@ class ComposeContainersTest {
     project.sh("meshctl stack rm loop");
     await().untilAsserted(() -> assertEquals("", project.sh("docker ps -aqf name=loop_app")));
   }
+
+  @Test
+  @Order(10)
+  void serverBindsToItsNameAndAClientThatResolvedItOnceReachesEveryContainer() {
+    String file =
+        """
+        services:
+          app:
+            image: busybox
+            init: true
+            container_name: app
+            command: [sh, -c, 'echo %s >/tmp/index.html; exec httpd -f -p "$$(eval "$$AT"):80" -h /tmp']
+            environment: {AT: "%s"}
+            deploy: {%s}
+          proxy: {image: busybox, init: true, container_name: proxy, command: sleep 100000}
+        """;
+    String deploy = "meshctl stack deploy --compose --detach -c site.yaml site";
+    project.write("site.yaml", file.formatted("first", "echo 0.0.0.0", "endpoint_mode: vip"));
+    project.sh(deploy);
+    String get = "docker exec proxy timeout 2 wget -qO- http://";
+    awaitSays(get + "app", 0, "first");
+    String lookup = "nslookup -type=a app. | sed -n '/^Name/,/^Address/s/Address: //p'";
+    String address = project.sh("docker exec proxy " + lookup);
+
+    // Without a restart policy, the server has one attempt to bind.
+    for (String run : List.of("second", "third")) {
+      project.write("site.yaml", file.formatted(run, lookup, ""));
+      project.sh(deploy);
+      awaitSays(get + address, 0, run);
+    }
+    project.sh("meshctl service scale site_app=0; meshctl service scale --detach site_app=1");
+    awaitSays(get + address, 0, "third");
+    project.sh("docker stop app");
+    awaitSays(get + "app", 1, "bad address");
+    project.sh("docker start app");
+    awaitSays(get + "app", 0, "third");
+  }
 }

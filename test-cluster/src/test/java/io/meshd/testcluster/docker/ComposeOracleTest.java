@@ -45,17 +45,29 @@ class ComposeOracleTest {
   private static final int STEPS =
       Integer.getInteger("meshd.steps", LONG ? 2 * Step.values().length : 6);
 
-  /** The rows of the table in docs/reference/COMPOSE.md that this project can show. */
+  /** The rows of the table in docs/reference/COMPOSE.md. Those without facts shape the steps. */
   private enum Difference {
     HOSTNAME("The service keeps its hostname", "new", "same", "hostname"),
     ANONYMOUS_VOLUMES(
         "The service keeps its anonymous volumes", "lost", "kept", "/data", "/anonymous"),
-    NEW_CONTAINER("scaling up replace the container", "kept", "lost", "/layer");
+    NEW_CONTAINER("scaling up replace the container", "kept", "lost", "/layer"),
+    /** See {@link #afterStartOfEngine}. */
+    STAYS_STOPPED("A stopped container stays stopped"),
+    /** So both services have a restart policy. */
+    RUNS_AFTER_REBOOT("It runs again if it ran before"),
+    /** So neither service has dependencies or a hostname. */
+    RUN("only warns of stopped dependencies"),
+    /** See {@link #up}. */
+    DEPLOY_WAITS("The deploy fails if a service crashes");
 
     final String documented;
     final String underCompose;
     final String underMeshd;
     final String facts;
+
+    Difference(String documented) {
+      this(documented, "", "");
+    }
 
     Difference(String documented, String underCompose, String underMeshd, String... facts) {
       this.documented = documented;
@@ -85,6 +97,7 @@ class ComposeOracleTest {
     DOCKER_RESTART,
     UP,
     UP_ONE,
+    RUN,
     RESTART,
     STOP_AND_START,
     EDIT,
@@ -147,6 +160,8 @@ class ComposeOracleTest {
       assertEquals(stopped.contains(service) ? "exited" : "running", seen.get(service + " state"));
       if (!stopped.contains(service)) {
         assertEquals(peers.strip(), seen.get(service + " peers"));
+        assertEquals(peers.replace("db db", "db").strip(), seen.get(service + " names"));
+        assertEquals("own", seen.get(service + " name"));
       }
     }
     if (!stopped.contains("app")) {
@@ -186,6 +201,18 @@ class ComposeOracleTest {
     compose.compose("up -d " + service).orFail();
     meshd.directory().sh("meshctl stack deploy --compose --detach shop " + service);
     stopped.removeAll(service.isEmpty() ? SERVICES : List.of(service));
+  }
+
+  private void compareRuns(String service) {
+    Map<String, String> expected =
+        compose.observeRun(
+            service, "DOCKER_HOST=unix:///run/docker.sock docker-compose run --rm -T " + service);
+    assertEquals("other", expected.get(service + " name"));
+    Difference.ANONYMOUS_VOLUMES.apply(service, expected);
+    assertEquals(
+        expected,
+        meshd.observeRun(service, "meshctl service run --compose shop_" + service),
+        taken::toString);
   }
 
   private void removeBoth(boolean withVolumes) {
@@ -263,6 +290,7 @@ class ComposeOracleTest {
       }
       case UP -> up("");
       case UP_ONE -> up(service);
+      case RUN -> compareRuns(service);
       case RESTART -> {
         compose.compose("restart " + service).orFail();
         meshd.directory().sh("meshctl service update --detach --force shop_" + service);
@@ -355,21 +383,35 @@ class ComposeOracleTest {
 
   @Test
   @Order(3)
-  void acceptedDifferencesAreDocumented() throws IOException {
-    String page = Files.readString(Cluster.folder().resolveSibling("docs/reference/COMPOSE.md"));
-    for (Difference difference : Difference.values()) {
-      assertTrue(page.contains(difference.documented), difference.documented);
-    }
+  void oneOffContainersSeeTheSame() {
+    SERVICES.forEach(this::compareRuns);
   }
 
   @Test
   @Order(4)
+  void acceptedDifferencesAreTheDocumentedOnes() throws IOException {
+    String page = Files.readString(Cluster.folder().resolveSibling("docs/reference/COMPOSE.md"));
+    List<String> rows =
+        page.lines()
+            .dropWhile(line -> !line.equals("| Under Compose | On meshd |"))
+            .skip(2)
+            .takeWhile(line -> line.startsWith("|"))
+            .toList();
+    assertEquals(Difference.values().length, rows.size(), rows::toString);
+    for (Difference difference : Difference.values()) {
+      assertTrue(
+          rows.get(difference.ordinal()).contains(difference.documented), difference.documented);
+    }
+  }
+
+  @Test
+  @Order(5)
   void randomSteps() {
     takeRandomSteps();
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   @LongTier
   void randomStepsInContainerdsStore() {
     removeBoth(true);

@@ -63,6 +63,9 @@ final class ObservedProject {
       echo process=$(cat /dev/shm/process); echo hostname=$(hostname)
       echo version=$VERSION; echo setting=$SETTING; echo imports=$(cat /data/imports 2>/dev/null)
       echo peers=$(for peer in db app $2; do timeout 2 wget -qO- http://$peer/ & done | sort)
+      address() { timeout 2 nslookup -type=a $1. | awk '/^Name/ {n = 1} n && /^Address/ {print $2}'; }
+      echo names=$(for peer in db app; do address $peer | sed "s/.*/$peer/" & done | sort)
+      ip -o address | grep -q " $(address $ROLE)/" && echo name=own || echo name=other
       for place in %s; do
         [ ! -d $place ] || { [ -e $place/$1 ] && echo $place=kept || echo $place=lost; }
       done
@@ -85,6 +88,7 @@ final class ObservedProject {
     directory = ProjectDirectory.create(cluster, name);
     directory.sh("mkdir image");
     directory.write("compose.yaml", FILE);
+    directory.write("see", SEE + "exit 7");
     writeEnv("first");
   }
 
@@ -170,6 +174,27 @@ final class ObservedProject {
     if (running.contains("app")) {
       facts.put("port", cluster.page("n1", port).strip());
     }
+    return facts;
+  }
+
+  /**
+   * What a one-off container of the service sees, except for its own identity and the imports.
+   *
+   * @param command ends with the service's name
+   */
+  Map<String, String> observeRun(String service, String command) {
+    CommandResult run =
+        directory.run(
+            "n1",
+            "%s sh -c \"$(cat see)\" see %d %s </dev/null"
+                .formatted(command, marks.getOrDefault(service, 0), container("db")));
+    ProjectDirectory.assertSays(run, 7);
+    Map<String, String> facts = new TreeMap<>();
+    run.out()
+        .lines()
+        .map(line -> line.split("=", 2))
+        .filter(fact -> !fact[0].matches("process|hostname|imports"))
+        .forEach(fact -> facts.put(service + " " + fact[0], fact[1]));
     return facts;
   }
 
