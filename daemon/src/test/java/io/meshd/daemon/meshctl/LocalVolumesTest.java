@@ -256,6 +256,7 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     crash();
     pass(600);
     assertEquals(List.of(), simulation.tasks(task -> !task.nodeId().equals("n2")));
+    run("service ps --no-trunc db").assertPrints(mount.contains("bind") ? "mount" : "image");
   }
 
   @Test

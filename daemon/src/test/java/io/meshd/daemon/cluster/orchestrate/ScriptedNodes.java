@@ -8,6 +8,7 @@ import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.api.settings.SocketPaths;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
@@ -174,6 +175,13 @@ final class ScriptedNodes {
         : new Transition(TaskState.STARTING, Duration.ZERO);
   }
 
+  /** The Engine's error for a bind mount, if the task has one, and otherwise for an image. */
+  private static String rejection(TaskRecord task) {
+    return SocketPaths.mounts(task.spec()).stream().anyMatch(mount -> "bind".equals(mount.type()))
+        ? "invalid mount config for type \"bind\": bind source path does not exist"
+        : "No such image";
+  }
+
   /** A plain task runs from its start, and its check may give up on it for a while. */
   private static Transition nextHealth(TaskRecord.Status status, TaskScript script) {
     Duration unhealthy = Comparators.min(script.unhealthy(), script.start());
@@ -218,7 +226,7 @@ final class ScriptedNodes {
       case FAILED ->
           new TaskRecord.Status(
               state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
-      case REJECTED -> new TaskRecord.Status(state, at, message, "No such image", null, null);
+      case REJECTED -> new TaskRecord.Status(state, at, message, rejection(task), null, null);
       default ->
           new TaskRecord.Status(
               state,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a task does in a {@link Simulation}.
  *
- * @param rejected whether its node rejects it, as for a missing image
+ * @param rejected whether its node rejects it, as for a missing image or bind source
  * @param start how long it takes to become healthy
  * @param run how long it then runs before it exits by itself
  * @param stop how long it takes to stop when it is told to

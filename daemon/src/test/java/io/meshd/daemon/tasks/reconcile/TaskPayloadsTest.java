@@ -104,6 +104,24 @@ class TaskPayloadsTest {
     assertEquals("gr\u00fcn web", new String(conf.content().get(), StandardCharsets.ISO_8859_1));
   }
 
+  @Test
+  void variableIsUtf8AlsoInALatin1Template() throws IOException {
+    payload(
+        PayloadKind.CONFIG,
+        "conf",
+        "golang",
+        "\u00fc{{env \"A\"}}".getBytes(StandardCharsets.ISO_8859_1));
+    PayloadFile conf =
+        files(
+                """
+                {"Name": "web", "TaskTemplate": {"Runtime": "process", "ContainerSpec": {
+                  "Command": ["a"], "Env": ["A=\u00fc"],
+                  "Configs": [{"File": {"Name": "c"}, "ConfigID": "conf", "ConfigName": "conf"}]}}}
+                """)
+            .getFirst();
+    assertEquals("fc" + "c3bc", HexFormat.of().formatHex(conf.content().get()));
+  }
+
   /** Returns the result of a config's template that can read the secret "k". */
   private byte[] expand(byte[] template, byte[] secret) throws IOException {
     payload(PayloadKind.SECRET, "key", null, secret);
