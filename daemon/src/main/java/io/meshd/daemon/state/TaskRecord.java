@@ -258,11 +258,29 @@ public record TaskRecord(
                   .toList());
     }
 
-    public Status withoutPorts() {
+    public Status withMessage(String at, @Nullable String text) {
       Edit edit = new Edit();
-      edit.hostPorts = null;
-      edit.openPorts = null;
+      edit.timestamp = at;
+      edit.message = text;
       return edit.build();
+    }
+
+    public Status withContainer(@Nullable String id, @Nullable String image) {
+      Edit edit = new Edit();
+      edit.containerId = id;
+      edit.imageId = image;
+      return edit.build();
+    }
+
+    public Status withPorts(@Nullable List<Services.PortConfig> host, @Nullable List<String> open) {
+      Edit edit = new Edit();
+      edit.hostPorts = host;
+      edit.openPorts = open;
+      return edit.build();
+    }
+
+    public Status withoutPorts() {
+      return withPorts(null, null);
     }
 
     public Status withError(@Nullable String other) {
@@ -281,23 +299,23 @@ public record TaskRecord(
     }
 
     /** The fields of the next status, by name. */
-    public final class Edit {
-      public TaskState state = Status.this.state;
-      public String timestamp = Status.this.timestamp;
-      public @Nullable String message = Status.this.message;
-      public @Nullable String err = Status.this.err;
-      public @Nullable Integer pid = Status.this.pid;
-      public @Nullable Integer exitCode = Status.this.exitCode;
-      public @Nullable List<Services.PortConfig> hostPorts = Status.this.hostPorts;
-      public @Nullable String containerId = Status.this.containerId;
-      public @Nullable String imageId = Status.this.imageId;
-      public @Nullable List<String> openPorts = Status.this.openPorts;
-      public @Nullable Integer listeners = Status.this.listeners;
-      public @Nullable String health = Status.this.health;
-      public @Nullable List<String> mountData = Status.this.mountData;
-      public @Nullable TaskExits exits = Status.this.exits;
+    private final class Edit {
+      TaskState state = Status.this.state;
+      String timestamp = Status.this.timestamp;
+      @Nullable String message = Status.this.message;
+      @Nullable String err = Status.this.err;
+      @Nullable Integer pid = Status.this.pid;
+      @Nullable Integer exitCode = Status.this.exitCode;
+      @Nullable List<Services.PortConfig> hostPorts = Status.this.hostPorts;
+      @Nullable String containerId = Status.this.containerId;
+      @Nullable String imageId = Status.this.imageId;
+      @Nullable List<String> openPorts = Status.this.openPorts;
+      @Nullable Integer listeners = Status.this.listeners;
+      @Nullable String health = Status.this.health;
+      @Nullable List<String> mountData = Status.this.mountData;
+      @Nullable TaskExits exits = Status.this.exits;
 
-      public Status build() {
+      Status build() {
         return new Status(
             state,
             timestamp,

@@ -100,27 +100,24 @@ public final class NodeInput {
     List<PortConfig> ports = sent.hostPorts();
     List<String> open = sent.openPorts();
     List<String> data = sent.mountData();
-    TaskRecord.Status.Edit edit = sent.new Edit();
-    edit.timestamp = isTime(sent.timestamp()) ? sent.timestamp() : Times.format(now);
-    edit.message = text(sent.message(), MAX_MESSAGE);
-    edit.err = text(sent.err(), MAX_MESSAGE);
-    edit.hostPorts =
-        ports == null
-            ? null
-            : ports.stream().filter(NodeInput::isPort).map(NodeInput::hostPort).toList();
-    edit.containerId = text(sent.containerId(), MAX_NAME);
-    edit.imageId = text(sent.imageId(), MAX_NAME);
-    edit.openPorts =
-        open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList();
-    edit.health = ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health();
-    edit.mountData =
-        data == null
-                || data.size() > TaskRecord.Status.MAX_MOUNTS
-                || !data.stream().allMatch(NodeInput::isKindOfMount)
-            ? null
-            : data;
-    edit.exits = exits(sent.exits(), now);
-    return edit.build();
+    return sent.withMessage(
+            isTime(sent.timestamp()) ? sent.timestamp() : Times.format(now),
+            text(sent.message(), MAX_MESSAGE))
+        .withError(text(sent.err(), MAX_MESSAGE))
+        .withPorts(
+            ports == null
+                ? null
+                : ports.stream().filter(NodeInput::isPort).map(NodeInput::hostPort).toList(),
+            open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList())
+        .withContainer(text(sent.containerId(), MAX_NAME), text(sent.imageId(), MAX_NAME))
+        .withHealth(ApiEnum.find(TaskHealth.values(), sent.health()) == null ? null : sent.health())
+        .withMountData(
+            data == null
+                    || data.size() > TaskRecord.Status.MAX_MOUNTS
+                    || !data.stream().allMatch(NodeInput::isKindOfMount)
+                ? null
+                : data)
+        .withExits(exits(sent.exits(), now));
   }
 
   private static @Nullable TaskExits exits(@Nullable TaskExits sent, Instant now) {

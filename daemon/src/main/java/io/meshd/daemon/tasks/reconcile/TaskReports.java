@@ -159,26 +159,23 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   }
 
   static TaskRecord.Status stateOf(TaskStatus status) {
-    TaskRecord.Status.Edit edit =
-        new TaskRecord.Status(
+    return new TaskRecord.Status(
             stateOf(status.phase()),
             status.at().toString(),
             status.message(),
             status.err(),
             status.pid(),
             status.exitCode())
-        .new Edit();
-    edit.hostPorts =
-        status.hostPorts().isEmpty()
-            ? null
-            : status.hostPorts().stream().map(TaskReports::portOf).toList();
-    edit.containerId = status.containerId();
-    edit.imageId = status.imageId();
-    edit.openPorts = status.openPorts();
-    edit.health = status.health();
-    edit.mountData = status.mountData();
-    edit.exits = status.exits();
-    return edit.build().abbreviated();
+        .withPorts(
+            status.hostPorts().isEmpty()
+                ? null
+                : status.hostPorts().stream().map(TaskReports::portOf).toList(),
+            status.openPorts())
+        .withContainer(status.containerId(), status.imageId())
+        .withHealth(status.health())
+        .withMountData(status.mountData())
+        .withExits(status.exits())
+        .abbreviated();
   }
 
   static TaskState stateOf(TaskStatus.Phase phase) {
