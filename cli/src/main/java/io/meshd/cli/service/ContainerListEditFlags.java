@@ -166,7 +166,7 @@ final class ContainerListEditFlags {
       hosts(container);
     }
     if (any(mountAdd, mountRemove)) {
-      mounts(container);
+      editMounts(container, mountAdd, mountRemove);
     }
     if (any(sysctlAdd, sysctlRemove)) {
       sysctls(container);
@@ -227,16 +227,16 @@ final class ContainerListEditFlags {
   }
 
   /** Edits the mounts by their targets. A mount that is both added and removed is removed. */
-  private void mounts(ObjectNode container) {
+  static void editMounts(ObjectNode container, List<MountSpec> add, List<String> remove) {
     Map<String, JsonNode> byTarget = new LinkedHashMap<>();
-    for (MountSpec added : mountAdd) {
+    for (MountSpec added : add) {
       Containers.Mount mount = added.mount();
       if (byTarget.put(String.valueOf(mount.target()), Json.MAPPER.valueToTree(mount)) != null) {
         throw new Failure("duplicate mount target");
       }
     }
     container.path("Mounts").forEach(old -> byTarget.putIfAbsent(text(old, "Target"), old));
-    mountRemove.forEach(byTarget::remove);
+    remove.forEach(byTarget::remove);
     SpecTree.put(
         container,
         "Mounts",

@@ -19,6 +19,8 @@ import io.meshd.cli.container.CommandFlags;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.MountSpec;
+import io.meshd.cli.grammar.ShellWords;
 import io.meshd.cli.grammar.UserEnvironment;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
@@ -53,6 +55,24 @@ public final class ServiceRun extends CliCommand {
       paramLabel = "string",
       description = "Use this image instead of the service's")
   @Nullable String image;
+
+  @Option(
+      names = "--entrypoint",
+      paramLabel = "command",
+      description = "Use this entrypoint instead of the service's or the image's")
+  @Nullable String entrypoint;
+
+  @Option(
+      names = {"-u", "--user"},
+      paramLabel = "string",
+      description = "Username or UID (format: <name|uid>[:<group|gid>])")
+  @Nullable String user;
+
+  @Option(
+      names = "--mount",
+      paramLabel = "mount",
+      description = "Add a mount, or replace the service's with the same target")
+  List<MountSpec> mounts = new ArrayList<>();
 
   @Option(
       names = "--with-registry-auth",
@@ -106,6 +126,12 @@ public final class ServiceRun extends CliCommand {
 
   private String create(String target, SpecTree spec) {
     setCommand(spec.container());
+    if (user != null) {
+      spec.container().put("User", user);
+    }
+    if (!mounts.isEmpty()) {
+      ContainerListEditFlags.editMounts(spec.container(), mounts, List.of());
+    }
     if (image != null) {
       spec.container().put("Image", ImageDigest.withTag(image));
       spec.placement().remove("Platforms");
@@ -152,6 +178,12 @@ public final class ServiceRun extends CliCommand {
 
   private void setCommand(ObjectNode container) {
     SpecTree.put(container, "Args", arguments.subList(1, arguments.size()));
+    if (entrypoint != null) {
+      if (entrypoint.isBlank()) {
+        throw new Failure("--entrypoint must not be empty: name a program, such as env");
+      }
+      SpecTree.put(container, "Command", ShellWords.split(entrypoint));
+    }
     container.put("TTY", flags.tty).put("OpenStdin", flags.interactive);
     List<String> variables = SpecTree.strings(container, "Env");
     for (EnvSpec variable : flags.env) {

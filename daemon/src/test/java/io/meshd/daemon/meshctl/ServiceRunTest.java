@@ -120,6 +120,22 @@ class ServiceRunTest extends ComposeOnSimulation {
   }
 
   @Test
+  void takesAnotherEntrypointUserAndMountToTheServicesData() {
+    givenDatabase(VOLUME + " --entrypoint postgres --user postgres");
+
+    TaskRecord task = start("--entrypoint sh -u 0 --mount type=bind,src=/dumps,dst=/in db v2");
+
+    Services.ContainerSpec container = container(task);
+    assertEquals("n2", task.nodeId());
+    assertEquals(List.of("sh"), container.command());
+    assertEquals("0", container.user());
+    assertEquals(
+        List.of("/dumps", "rows"),
+        Objects.requireNonNull(container.mounts()).stream().map(one -> one.source()).toList());
+    assertRefused("--entrypoint= db v2", "--entrypoint must not be empty");
+  }
+
+  @Test
   void execFindsItOnlyByItsOwnNameOrId() {
     givenService("web", "", "v1");
     TaskRecord task = start("web v2");
