@@ -232,6 +232,15 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
+  void deployOfOneServiceKnowsTheVolumesOfTheOthers() {
+    String data = "{volumes: [{type: volume, source: data, target: /data}]}";
+    compose("db: %1$s\nbackup: %1$s".formatted(data)).orFail();
+    MeshctlResult result = compose("db: {}\nbackup: " + data, "db");
+    result.orFail();
+    assertFalse(result.err().contains("stays behind"), result::toString);
+  }
+
+  @Test
   void reservationsKeepNoTiedServicePending() {
     String reserves = "deploy: {resources: {reservations: {cpus: '1000'}}}";
     compose("web: {" + reserves + "}").orFail();

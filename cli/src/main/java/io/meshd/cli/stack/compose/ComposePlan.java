@@ -285,7 +285,7 @@ public final class ComposePlan implements DeployPlan {
     if (node.isCalled()) {
       data.checkVolumes(root.get("volumes"));
     }
-    data.nameAbandonedVolumes();
+    data.nameAbandonedVolumes(root.get("volumes"));
     data.refuseRenamedWriters(obsolete().values());
     tied().forEach(binds::check);
     services.values().forEach(binds::checkOwnPlacement);

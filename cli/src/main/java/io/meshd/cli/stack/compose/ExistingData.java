@@ -91,8 +91,8 @@ record ExistingData(
   }
 
   /** As after an edit of the file, or with an image whose VOLUME has moved. */
-  void nameAbandonedVolumes() {
-    Set<String> used = sources("volume");
+  void nameAbandonedVolumes(Setting declared) {
+    Set<String> used = projectVolumes(declared);
     for (PlannedService service : services) {
       PlannedService.mounts(service.deployed.path("Spec"), "volume")
           .filter(
@@ -135,6 +135,16 @@ record ExistingData(
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
+  /**
+   * The volumes that the project uses, also by services that this deploy leaves out. Compose's
+   * model declares no others.
+   */
+  private Set<String> projectVolumes(Setting declared) {
+    Set<String> names = sources("volume");
+    declared.entries().values().forEach(volume -> names.add(volume.get("name").text()));
+    return names;
+  }
+
   /** Compares the volumes of the project's node with those that the stack will use. */
   void checkVolumes(Setting declared) {
     Map<String, String> projects = new TreeMap<>();
@@ -157,7 +167,7 @@ record ExistingData(
       }
     }
     if (services.stream().anyMatch(one -> one.deployed.isMissingNode())) {
-      checkTakeover(projects);
+      checkTakeover(projects, projectVolumes(declared));
     }
     for (PlannedService service : services) {
       requireKeptVolumes(service, projects.keySet());
@@ -191,8 +201,7 @@ record ExistingData(
   }
 
   /** {@code projects}: the Compose project of each volume on the node, or an empty text. */
-  private void checkTakeover(Map<String, String> projects) {
-    Set<String> used = sources("volume");
+  private void checkTakeover(Map<String, String> projects, Set<String> used) {
     String defaultName = project.defaultName();
     projects.forEach(
         (volume, owner) -> {
@@ -202,7 +211,7 @@ record ExistingData(
           String successor = volume.replaceFirst("^" + Pattern.quote(owner), stack.name());
           if (owner.equals(stack.name()) && stack.services().isEmpty()) {
             report.warn(
-                "volume %s stays behind, because no service of this deploy mounts it"
+                "volume %s stays behind, because no service of the project mounts it"
                     .formatted(volume));
           } else if (owner.equals(defaultName)
               && used.contains(successor)
