@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * How the leader, the findings and meshctl treat a task that outlives its process. {@code
@@ -57,6 +59,22 @@ class ComposeRestartsTest extends ComposeOnSimulation {
     compose(project).assertTookSeconds(21, 35);
     pass(600);
     assertEquals(2, exits());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void initServiceThatCompletesLeavesNoPausedUpdate(int failures) {
+    String project = "db: {command: [run=1s, %s], restart: on-failure}";
+    compose(project.formatted("v1")).orFail();
+    simulation.scripts =
+        task -> {
+          int runs = task.status().exits() == null ? 0 : task.status().exits().count();
+          return TaskScript.parse(runs < failures ? "run=1s exit=1" : "run=1s");
+        };
+    compose(project.formatted("v2"), "--detach").orFail();
+    pass(60);
+    assertEquals("completed", meshctl("service inspect -f {{.UpdateStatus.State}} s_db"));
+    assertFalse(findings().contains("paused"), this::findings);
   }
 
   @Test

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A task that reports its {@link TaskHealth} runs from its start, so its health counts instead:
  * it is monitored once it is healthy, and a failure while it is unhealthy. One that outlives its
- * process is also a failure once that has exited.
+ * process is also a failure once that has exited, unless it has completed for good, as a Compose
+ * project's init service does.
  */
 final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
@@ -143,7 +144,8 @@ final class RollingUpdate {
 
   /**
    * Whether every slot now runs the update's first task, although the update was paused: unhealthy
-   * tasks have become healthy, or a move has taken a held slot to a suitable node.
+   * tasks have become healthy, a retry has completed, or a move has taken a held slot to a suitable
+   * node.
    */
   private boolean hasRecovered(Collection<Slot> slots) {
     return slots.stream().noneMatch(this::needsUpdate)
@@ -153,8 +155,12 @@ final class RollingUpdate {
             .allMatch(
                 first ->
                     first != null
-                        && first.status().runsWell()
-                        && !first.status().hasExitedByItself());
+                        && (hasCompletedForGood(first)
+                            || (first.status().runsWell() && !first.status().hasExitedByItself())));
+  }
+
+  private static boolean hasCompletedForGood(TaskRecord task) {
+    return task.status().staysStopped() && task.status().shown() == TaskState.COMPLETE;
   }
 
   /** Says why the update waits, or takes back a reason that no longer holds. */
@@ -383,7 +389,8 @@ final class RollingUpdate {
     TaskExits exits = first.status().exits();
     if (exits != null && first.status().hasExitedByItself()) {
       // It is its service's only task, so the update is complete once its monitor time is over.
-      return !exits.last().is(TaskState.COMPLETE) || !PeriodicWork.is(service.spec());
+      return !hasCompletedForGood(first)
+          && (!exits.last().is(TaskState.COMPLETE) || !PeriodicWork.is(service.spec()));
     }
     if (!RestartTiming.endedByItself(first) || isPeriodicCompletion(first)) {
       return false;
