@@ -189,10 +189,10 @@ public record TaskRecord(
     }
 
     public Status withOpenPorts(@Nullable List<String> ports) {
-      Edit edit = new Edit();
-      edit.openPorts = ports;
-      edit.listeners = null;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.openPorts = ports;
+      copy.listeners = null;
+      return copy.build();
     }
 
     /** This status with the error cut to a length that every report and log entry can hold. */
@@ -205,37 +205,37 @@ public record TaskRecord(
     /** This status with each text cut to that length. */
     public Status withTextsCut(int chars) {
       UnaryOperator<String> cut = text -> StringUtils.abbreviateMiddle(text, " [...] ", chars);
-      Edit edit = new Edit();
-      edit.timestamp = cut.apply(timestamp);
-      edit.message = message == null ? null : cut.apply(message);
-      edit.err = err == null ? null : cut.apply(err);
-      edit.containerId = containerId == null ? null : cut.apply(containerId);
-      edit.imageId = imageId == null ? null : cut.apply(imageId);
-      return edit.build();
+      Copy copy = new Copy();
+      copy.timestamp = cut.apply(timestamp);
+      copy.message = message == null ? null : cut.apply(message);
+      copy.err = err == null ? null : cut.apply(err);
+      copy.containerId = containerId == null ? null : cut.apply(containerId);
+      copy.imageId = imageId == null ? null : cut.apply(imageId);
+      return copy.build();
     }
 
     public Status withListeners(@Nullable Integer count) {
-      Edit edit = new Edit();
-      edit.listeners = count;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.listeners = count;
+      return copy.build();
     }
 
     public Status withHealth(@Nullable String other) {
-      Edit edit = new Edit();
-      edit.health = other;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.health = other;
+      return copy.build();
     }
 
     public Status withMountData(@Nullable List<String> found) {
-      Edit edit = new Edit();
-      edit.mountData = found;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.mountData = found;
+      return copy.build();
     }
 
     public Status withExits(@Nullable TaskExits others) {
-      Edit edit = new Edit();
-      edit.exits = others;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.exits = others;
+      return copy.build();
     }
 
     /** Whether {@link #mountData} is in the words of {@link SourceKind}. */
@@ -259,24 +259,24 @@ public record TaskRecord(
     }
 
     public Status withMessage(String at, @Nullable String text) {
-      Edit edit = new Edit();
-      edit.timestamp = at;
-      edit.message = text;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.timestamp = at;
+      copy.message = text;
+      return copy.build();
     }
 
     public Status withContainer(@Nullable String id, @Nullable String image) {
-      Edit edit = new Edit();
-      edit.containerId = id;
-      edit.imageId = image;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.containerId = id;
+      copy.imageId = image;
+      return copy.build();
     }
 
     public Status withPorts(@Nullable List<Services.PortConfig> host, @Nullable List<String> open) {
-      Edit edit = new Edit();
-      edit.hostPorts = host;
-      edit.openPorts = open;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.hostPorts = host;
+      copy.openPorts = open;
+      return copy.build();
     }
 
     public Status withoutPorts() {
@@ -284,22 +284,22 @@ public record TaskRecord(
     }
 
     public Status withError(@Nullable String other) {
-      Edit edit = new Edit();
-      edit.err = other;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.err = other;
+      return copy.build();
     }
 
     public Status in(TaskState other, String since) {
-      Edit edit = new Edit();
-      edit.state = other;
-      edit.timestamp = since;
-      edit.openPorts = null;
-      edit.listeners = null;
-      return edit.build();
+      Copy copy = new Copy();
+      copy.state = other;
+      copy.timestamp = since;
+      copy.openPorts = null;
+      copy.listeners = null;
+      return copy.build();
     }
 
     /** The fields of the next status, by name. */
-    private final class Edit {
+    private final class Copy {
       TaskState state = Status.this.state;
       String timestamp = Status.this.timestamp;
       @Nullable String message = Status.this.message;
