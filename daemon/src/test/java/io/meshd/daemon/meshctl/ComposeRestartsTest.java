@@ -47,6 +47,7 @@ class ComposeRestartsTest extends ComposeOnSimulation {
     pass(600);
     assertEquals(runs, exits());
     assertTrue(ps().matches("(?s).*Shutdown +Failed .*non-zero exit.*"), this::ps);
+    assertFalse(ps().contains("restarting"), this::ps);
     assertTrue(findings().contains("docker start"), this::findings);
   }
 
@@ -134,7 +135,7 @@ class ComposeRestartsTest extends ComposeOnSimulation {
     for (int second = 0; second < 70; second++) {
       pass(1);
       assertTrue(findings().contains("keep failing soon after their start"), this::findings);
-      assertTrue(ps().contains("non-zero exit (1)"), this::ps);
+      assertTrue(ps().matches("(?s).*restart(ed|ing after) \\d+ .*exit \\(1\\).*"), this::ps);
     }
     run("service scale s_db=1").assertFails("s_db");
   }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.service;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.daemon.state.AwaitedNode;
@@ -35,7 +36,7 @@ public final class TaskView {
         task.serviceId(),
         task.slot() > 0 ? task.slot() : null,
         nodeId.isEmpty() ? null : nodeId,
-        status(task),
+        status(task, forMeshctl),
         desiredState(task, forMeshctl).word(),
         TaskNetworksView.of(task, state),
         GenericResources.shown(task),
@@ -59,17 +60,28 @@ public final class TaskView {
     return givenUp ? TaskState.SHUTDOWN : TaskState.COMPLETE;
   }
 
-  private static Tasks.TaskStatus status(TaskRecord task) {
+  private static Tasks.TaskStatus status(TaskRecord task, boolean forMeshctl) {
     TaskRecord.Status status = task.status();
     return new Tasks.TaskStatus(
         status.timestamp(),
         status.shown().word(),
         status.message(),
-        status.err(),
+        forMeshctl ? status.err() : shownError(task),
         container(task),
         new Tasks.PortStatus(task.running() ? status.hostPorts() : null),
         status.state() == TaskState.RUNNING ? status.health() : null,
         status.exits());
+  }
+
+  /** A kept container that awaits its restart would otherwise look like one that has given up. */
+  private static @Nullable String shownError(TaskRecord task) {
+    TaskRecord.Status status = task.status();
+    TaskExits exits = status.exits();
+    if (exits == null || status.err() == null || !task.wanted() || !status.state().terminal()) {
+      return status.err();
+    }
+    return "restarting after %s, last: %s"
+        .formatted(exits.count() == 1 ? "1 exit" : exits.count() + " exits", status.err());
   }
 
   /**
