@@ -53,6 +53,8 @@ class ComposeOracleTest {
     NEW_CONTAINER("scaling up replace the container", "kept", "lost", "/layer"),
     /** See {@link #afterStartOfEngine}. */
     STAYS_STOPPED("A stopped container stays stopped"),
+    /** So the step after a crash waits for the restart. */
+    STOP_IN_DELAY("It has no effect during that delay"),
     /** So both services have a restart policy. */
     RUNS_AFTER_REBOOT("It runs again if it ran before"),
     /** So neither service has dependencies or a hostname. */
