@@ -13,6 +13,7 @@ import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.cluster.watch.StateWatch;
 import io.meshd.daemon.cluster.watch.WatchLine;
+import io.meshd.daemon.cluster.watch.WatchTargets;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
@@ -257,8 +258,7 @@ final class ControlTest extends ManagerAndNodes {
     ClusterState base = manager.state().redacted();
     addNetwork(manager, "later");
     long newest = manager.state().version();
-    HttpResponse<InputStream> answer =
-        call(client(node), "GET", AgentMessages.WATCH + "?since=" + base.version());
+    HttpResponse<InputStream> answer = call(client(node), "GET", WatchTargets.after(base));
     try (BufferedInputStream lines = new BufferedInputStream(answer.body())) {
       WatchLine.Delta first = assertInstanceOf(WatchLine.Delta.class, WatchLine.read(lines));
       assertTrue(first.delta().applyTo(base).version() >= newest);

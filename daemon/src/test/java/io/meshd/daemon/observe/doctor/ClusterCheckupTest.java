@@ -14,6 +14,7 @@ import io.meshd.daemon.observe.doctor.ClockSkew.Reading;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.findings.ClusterFindings;
 import io.meshd.daemon.observe.findings.Incidents;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
@@ -25,6 +26,7 @@ import java.net.ConnectException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -177,7 +179,9 @@ class ClusterCheckupTest {
   @Test
   void imagesInDifferentStoresAreNotCompared() throws InterruptedException {
     service("web", "web:1");
-    cluster.describe("n2", Map.of(NodeRecord.IMAGE_STORE, "containerd"));
+    Map<String, String> labels = new HashMap<>(CommandFormat.labels());
+    labels.put(NodeRecord.IMAGE_STORE, "containerd");
+    cluster.describe("n2", labels);
     runs("web", "n1", "sha256:aaaa");
     runs("web", "n2", "sha256:cccc");
     assertEquals(List.of(), faults(Map.of(), ""));
