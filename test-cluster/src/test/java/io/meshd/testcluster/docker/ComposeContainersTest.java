@@ -180,6 +180,17 @@ class ComposeContainersTest {
     awaitNextRun();
     awaitSays("meshctl service ps shop_plain", 0, "stopped by docker");
     project.sh("docker start plain");
+
+    // The Engine keeps 256 events. On a real node, health checks soon displace those of a stop.
+    cluster.stop("n1");
+    cluster.engine("n1", "stop", "web").orFail();
+    project.sh(
+        "for i in $(seq 260); do curl -fsX POST --unix-socket /run/docker.sock"
+            + " 'http://engine/images/busybox/tag?repo=filler'; done");
+    cluster.start("n1");
+    awaitSays("meshctl service ps --no-trunc shop_web", 0, "perhaps by docker stop");
+    project.sh("docker start web");
+    awaitNextRun();
   }
 
   @Test

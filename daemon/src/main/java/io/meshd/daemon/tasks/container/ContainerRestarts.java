@@ -33,6 +33,8 @@ import org.slf4j.LoggerFactory;
 final class ContainerRestarts {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerRestarts.class);
   private static final String STOPPED_BY_USER = "task: stopped by docker stop or docker kill";
+  private static final String PERHAPS_STOPPED =
+      "task: exited while meshd was not running, perhaps by docker stop";
 
   private final ContainerTask task;
   private final ContainerFile file;
@@ -92,27 +94,39 @@ final class ContainerRestarts {
     boolean rebooted = file.interrupted() || TaskSpecFiles.isOutline(task.task());
     ExitCauses.Cause cause = rebooted ? ExitCauses.Cause.ENGINE : causes.of(container);
     String failure = ExitCauses.failure(container);
-    TaskState end =
-        cause != ExitCauses.Cause.PROCESS
-            ? TaskState.SHUTDOWN
-            : failure == null ? TaskState.COMPLETE : TaskState.FAILED;
-    TaskExits.Run run =
-        new TaskExits.Run(
-            container.startedAt().toString(),
-            Comparators.max(container.startedAt(), container.finishedAt()).toString(),
-            end.word(),
-            container.exitCode(),
-            container.oomKilled() && end == TaskState.FAILED);
+    TaskExits.Run stopped = run(container, TaskState.SHUTDOWN);
+    RestartHistory exited =
+        history()
+            .exited(
+                run(container, failure == null ? TaskState.COMPLETE : TaskState.FAILED),
+                failure,
+                policy());
     switch (cause) {
-      case PROCESS -> record(history().exited(run, failure, policy()), failure);
-      case USER -> record(history().stopped(run), STOPPED_BY_USER);
+      case PROCESS -> record(exited, failure);
+      case USER -> record(history().stopped(stopped), STOPPED_BY_USER);
+      case UNKNOWN -> { // somebody may be working on the files of a stopped database
+        if (exited.delay(policy()) == null) {
+          record(exited, failure);
+        } else {
+          record(history().stopped(stopped), PERHAPS_STOPPED);
+        }
+      }
       case ENGINE ->
           record(
-              history().interrupted(run),
+              history().interrupted(stopped),
               rebooted ? ManagedTask.INTERRUPTED : ExitCauses.STOPPED_BY_ENGINE);
     }
     causes.forgetEngineChange();
     file.clearInterrupted();
+  }
+
+  private static TaskExits.Run run(ContainerState container, TaskState end) {
+    return new TaskExits.Run(
+        container.startedAt().toString(),
+        Comparators.max(container.startedAt(), container.finishedAt()).toString(),
+        end.word(),
+        container.exitCode(),
+        container.oomKilled() && end == TaskState.FAILED);
   }
 
   /** Continues with a container that {@code docker restart} has started between two looks. */

@@ -42,7 +42,9 @@ final class ExitCauses {
     /** {@code docker stop}, {@code kill} or {@code restart}. */
     USER,
     /** The Engine has stopped, or the machine. */
-    ENGINE
+    ENGINE,
+    /** The exit code is that of a stop, but the Engine has dropped the events that would tell. */
+    UNKNOWN
   }
 
   private final EngineCalls calls;
@@ -133,12 +135,36 @@ final class ExitCauses {
       if (restarted && !EngineStop.hasLiveRestore(calls)) {
         return Cause.ENGINE;
       }
+      boolean dropped =
+          !watched
+              && kept.size() >= EngineStop.KEPT_EVENTS
+              && time(kept.getFirst()).isAfter(container.startedAt());
+      if (dropped && !wasStopped(container) && mayFollowStop(container, kept.getFirst(), own)) {
+        return Cause.UNKNOWN;
+      }
     } catch (RefusedException | ApiException _) { // an authorization plugin may forbid these calls
       if (watched && engineWasAway) {
         return Cause.ENGINE;
       }
     }
     return wasStopped(container) ? Cause.USER : Cause.PROCESS;
+  }
+
+  /**
+   * Whether the signal of a stop may be among the events before the {@code oldest}. {@code docker
+   * stop} also has an event at the exit, and {@code docker kill} ends a container immediately.
+   */
+  private static boolean mayFollowStop(
+      ContainerState container, JsonNode oldest, List<JsonNode> own) {
+    if (time(oldest).isBefore(container.finishedAt())) {
+      return own.stream()
+          .anyMatch(event -> is(event, "stop") && !time(event).isBefore(container.startedAt()));
+    }
+    int signal = container.exitCode() - 128;
+    return !container.oomKilled()
+        && (container.exitCode() == 0
+            || signal == KILL
+            || isNamed(signal, container.stopSignal().isEmpty() ? "TERM" : container.stopSignal()));
   }
 
   /**
