@@ -59,6 +59,18 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
+  void failedMigrationStartsNoServiceThatWasDownBefore() {
+    String project = "migrate: {command: [%s]}\napp: {command: [%s], %s}";
+    compose(project.formatted("run=1s", "run=30s", AFTER_MIGRATION)).orFail();
+    pass(60);
+    compose(project.formatted("exit=1", "v2", AFTER_MIGRATION)).assertFails("s_migrate");
+    pass(5);
+    assertRunning("");
+    compose(project.formatted("run=1s", "v2", AFTER_MIGRATION)).orFail();
+    assertEquals(List.of("v2"), runningScripts("s_app"));
+  }
+
+  @Test
   void failureActionAppliesToAServiceThatWasStopped() {
     givenFirstVersion();
     compose(project("command: [run=1s]", "v1").replaceFirst("v1", "run=2s, exit=1"))

@@ -6,6 +6,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.TaskStops;
@@ -45,7 +46,9 @@ final class EarlyStops {
   /** Returns the names of those that still run. Repeat it until there are none. */
   List<String> stopFor(PlannedService next) {
     List<PlannedService> dependents =
-        services.stream().filter(one -> one.awaitedJobs().contains(next) && mustStop(one)).toList();
+        services.stream()
+            .filter(one -> one.awaitedJobs().contains(next) && mustStop(one) && !wasDown(one))
+            .toList();
     List<String> running = new ArrayList<>();
     for (PlannedService service : dependents) {
       // A dependent stops before the services that it uses.
@@ -79,6 +82,21 @@ final class EarlyStops {
         && old.at("/Mode/Replicated/Replicas").asLong() == 1
         && !service.isConverted()
         && ServiceSender.replacesTasks(service);
+  }
+
+  /**
+   * Whether the service stays stopped anyway, as after {@code docker stop}. It then gets no label,
+   * so that a failed job does not start its old version.
+   */
+  private boolean wasDown(PlannedService service) {
+    if (asked.contains(service.name)
+        || service.deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED_FOR)) {
+      return false;
+    }
+    List<Tasks.Task> tasks = stack.tasks(service.deployed);
+    return !tasks.isEmpty()
+        && tasks.stream()
+            .allMatch(task -> task.status().hasEnded() && task.desires(TaskState.SHUTDOWN));
   }
 
   private boolean hasStopped(PlannedService service) {
