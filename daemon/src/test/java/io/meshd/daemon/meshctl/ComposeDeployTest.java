@@ -63,14 +63,21 @@ class ComposeDeployTest extends ComposeOnSimulation {
     assertEquals(List.of("v1", "v1", "v1"), runningScripts("s_web"));
   }
 
-  @Test
-  void repeatedDeployWaitsForTheMigrationThatIsRunning() {
+  @ParameterizedTest
+  @ValueSource(strings = {"run=100s", "start=40s run=60s"})
+  void repeatedDeployWaitsForTheMigrationThatIsRunningOrStarting(String script) {
     compose(shop("run=1s", "v1")).orFail();
-    compose(shop("run=100s", "v2"), "--timeout 30s")
+    compose(shop(script, "v2"), "--timeout 30s")
         .assertFails("has not converged", "deploy again: s_web");
-    List<String> migration = running("s_migrate");
+    List<String> migration =
+        simulation
+            .tasks(task -> task.serviceName().equals("s_migrate") && task.reachable())
+            .stream()
+            .filter(task -> !task.status().state().terminal())
+            .map(task -> task.id())
+            .toList();
     after(30, () -> assertEquals(migration, running("s_migrate")));
-    compose(shop("run=100s", "v2")).assertPrints("running job s_migrate");
+    compose(shop(script, "v2")).assertPrints("running job s_migrate");
     assertEquals(List.of("v2", "v2", "v2"), runningScripts("s_web"));
   }
 

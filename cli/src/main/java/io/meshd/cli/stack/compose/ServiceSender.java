@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.ServiceLabels;
@@ -87,9 +86,8 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     List<Tasks.Task> tasks = stack.tasks(now);
     if (service.isJob()
         && !differs(service, now)
-        && tasks.stream()
-            .anyMatch(task -> task.is(TaskState.RUNNING) && !task.desires(TaskState.SHUTDOWN))) {
-      // Any update would stop the migration that an interrupted deploy has started.
+        && tasks.stream().anyMatch(task -> task.nodeId() != null && ExistingStack.isLive(task))) {
+      // Any update would stop the migration of another deploy, also one that is just starting.
       return "Waiting for the running job " + service.name;
     }
     complete(service, now, tasks, service.spec);
