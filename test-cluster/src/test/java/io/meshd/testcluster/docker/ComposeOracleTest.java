@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -59,6 +60,10 @@ class ComposeOracleTest {
     RUNS_AFTER_REBOOT("It runs again if it ran before"),
     /** So neither service has dependencies or a hostname. */
     RUN("only warns of stopped dependencies"),
+    /** So no step edits a secret's file. */
+    COPIED_SECRETS("It takes effect at the next deploy"),
+    /** So no step renames a service. */
+    PRUNES_LAST("`--prune` comes last"),
     /** See {@link #up}. */
     DEPLOY_WAITS("The deploy fails if a service crashes");
 
@@ -400,9 +405,9 @@ class ComposeOracleTest {
             .takeWhile(line -> line.startsWith("|"))
             .toList();
     assertEquals(Difference.values().length, rows.size(), rows::toString);
+    Iterator<String> row = rows.iterator();
     for (Difference difference : Difference.values()) {
-      assertTrue(
-          rows.get(difference.ordinal()).contains(difference.documented), difference.documented);
+      assertTrue(row.next().contains(difference.documented), difference.documented);
     }
   }
 
