@@ -82,10 +82,7 @@ final class EngineEventCopier {
   private void copy(Exchange exchange, Filters filters, DocumentLines lines) {
     try (EngineAnswer answer = engine.stream(exchange, target(exchange, filters));
         BufferedReader in =
-            new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8))) {
-      if (!answer.ok()) {
-        var _ = answer.json(); // throws the Engine's error
-      }
+            new BufferedReader(new InputStreamReader(answer.okBody(), StandardCharsets.UTF_8))) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         JsonNode event = Json.MAPPER.readTree(line);
         boolean changed = ids.replace(event);

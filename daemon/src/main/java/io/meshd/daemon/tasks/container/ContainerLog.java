@@ -123,15 +123,12 @@ final class ContainerLog {
   /** Reads the log as {@link TaskLogs#logs} describes. That of a removed container is empty. */
   void read(TaskLogs.Selection selection, TaskLogs.LogSink sink) throws IOException {
     try (EngineAnswer answer = engine.stream("/containers/" + id + "/logs?" + query(selection))) {
-      if (!answer.ok()) {
-        var _ = answer.json();
-      }
       Lines out = new Lines(false, selection, sink);
       Lines err = new Lines(true, selection, sink);
       if (tty) {
-        plain(answer.body(), out);
+        plain(answer.okBody(), out);
       } else {
-        frames(answer.body(), out, err);
+        frames(answer.okBody(), out, err);
       }
       out.end();
       err.end();

@@ -217,11 +217,8 @@ final class EngineImages implements ImageStore {
     long last = System.nanoTime();
     try (EngineAnswer answer = calls.engine().ask("POST", path, null, headers, PULL)) {
       last = tell(heard, last);
-      if (!answer.ok()) {
-        var _ = answer.json();
-      }
       try (MappingIterator<JsonNode> each =
-          Json.MAPPER.readerFor(JsonNode.class).readValues(answer.body())) {
+          Json.MAPPER.readerFor(JsonNode.class).readValues(answer.okBody())) {
         while (each.hasNextValue()) {
           JsonNode line = each.nextValue();
           last = tell(heard, last);

@@ -56,7 +56,7 @@ final class EngineStop {
     String query = "/events?since=1&until=%d.%09d".formatted(now.getEpochSecond(), now.getNano());
     try (EngineAnswer answer = engine.ask("GET", query, null, Map.of(), LIMIT);
         MappingIterator<JsonNode> each =
-            Json.MAPPER.readerFor(JsonNode.class).readValues(answer.body())) {
+            Json.MAPPER.readerFor(JsonNode.class).readValues(answer.okBody())) {
       return each.readAll();
     }
   }

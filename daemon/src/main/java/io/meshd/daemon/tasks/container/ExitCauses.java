@@ -43,7 +43,7 @@ final class ExitCauses {
     USER,
     /** The Engine has stopped, or the machine. */
     ENGINE,
-    /** The exit code is that of a stop, but the Engine has dropped the events that would tell. */
+    /** The exit code is that of a stop, but the Engine has dropped or withholds its events. */
     UNKNOWN
   }
 
@@ -146,6 +146,9 @@ final class ExitCauses {
       if (watched && engineWasAway) {
         return Cause.ENGINE;
       }
+      if (!watched && !wasStopped(container) && hasExitCodeOfStop(container)) {
+        return Cause.UNKNOWN;
+      }
     }
     return wasStopped(container) ? Cause.USER : Cause.PROCESS;
   }
@@ -160,6 +163,10 @@ final class ExitCauses {
       return own.stream()
           .anyMatch(event -> is(event, "stop") && !time(event).isBefore(container.startedAt()));
     }
+    return hasExitCodeOfStop(container);
+  }
+
+  private static boolean hasExitCodeOfStop(ContainerState container) {
     int signal = container.exitCode() - 128;
     return !container.oomKilled()
         && (container.exitCode() == 0

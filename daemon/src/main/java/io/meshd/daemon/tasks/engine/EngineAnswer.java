@@ -64,6 +64,18 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     return tree;
   }
 
+  /**
+   * The body as a stream.
+   *
+   * @throws ApiException the Engine's own error
+   */
+  public InputStream okBody() throws IOException {
+    if (!ok()) {
+      var _ = json();
+    }
+    return body;
+  }
+
   private static JsonNode tree(byte[] bytes) throws IOException {
     try {
       return Json.MAPPER.readTree(bytes);

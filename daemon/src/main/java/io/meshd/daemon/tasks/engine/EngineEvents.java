@@ -70,7 +70,7 @@ public final class EngineEvents implements AutoCloseable {
   private void listen(long since) throws IOException {
     try (EngineAnswer events = engine.events(filters, since);
         MappingIterator<JsonNode> each =
-            Json.MAPPER.readerFor(JsonNode.class).readValues(events.body())) {
+            Json.MAPPER.readerFor(JsonNode.class).readValues(events.okBody())) {
       while (each.hasNextValue()) {
         listener.accept(each.nextValue());
       }
