@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class FirewallRestartTest {
               follow(cluster, "n2", "clock", ofService), follow(cluster, "n1", task.id(), ofTask));
       try {
         await().until(() -> lines(ofService).size() > 1 && lines(ofTask).size() > 1);
-        forgetConnectionsToN3(cluster);
+        forgetConnections(cluster, "n3", "0.0.0.0/0");
         long written = cluster.meshctl("n1", List.of("service", "logs", "clock")).lines().count();
         for (Path log : List.of(ofService, ofTask)) {
           await().until(() -> lines(log).size() > written + 1 || !allAlive(followers));
@@ -55,6 +56,18 @@ final class FirewallRestartTest {
     }
   }
 
+  @Test
+  @LongTier
+  void followerStillAnswersReads() {
+    try (Cluster cluster =
+        Cluster.up(FirewallRestartTest.class, "--nodes", "3", "--managers", "3")) {
+      List<String> nodes = List.of("node", "ls", "-q");
+      String before = cluster.meshctl("n2", nodes);
+      forgetConnections(cluster, "n1", Cluster.address("n2"));
+      assertEquals(before, cluster.meshctl("n2", nodes));
+    }
+  }
+
   private static Process follow(Cluster cluster, String node, String name, Path output) {
     return cluster.background(output, node, "meshctl", "service", "logs", "--raw", "-f", name);
   }
@@ -69,15 +82,16 @@ final class FirewallRestartTest {
     return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
   }
 
-  private static void forgetConnectionsToN3(Cluster cluster) {
+  /** Drops the open connections from these addresses to the control port of a node. */
+  private static void forgetConnections(Cluster cluster, String node, String clients) {
     String ports =
         cluster
-            .sh("n3", "ss -Htn state established sport = :2377")
+            .sh(node, "ss -Htn state established sport = :2377 dst " + clients)
             .lines()
             .map(line -> line.strip().split("\\s+", -1)[3].replaceFirst(".*:", ""))
             .collect(joining(","));
     cluster.sh(
-        "n3",
+        node,
         """
         nft 'add table inet wall
           add chain inet wall received { type filter hook input priority 0; }

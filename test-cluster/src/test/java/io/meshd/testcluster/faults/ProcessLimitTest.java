@@ -35,4 +35,21 @@ final class ProcessLimitTest {
       assertEquals(old.id(), services.awaitTask("old").id());
     }
   }
+
+  @Test
+  void containerThatDiesMeanwhileIsReplaced() throws IOException {
+    try (Cluster cluster = Cluster.up(ProcessLimitTest.class, "--nodes", "1", "--docker")) {
+      cluster.sh(
+          "n1",
+          "meshctl service create -q --name db --no-resolve-image --init busybox sleep 1000000");
+      String dead = cluster.engine("n1", "ps", "-q").orFail().strip();
+      try (ProcessLimit limit = ProcessLimit.of(cluster, "n1")) {
+        cluster.engine("n1", "kill", dead).orFail();
+        long before = limit.refusals();
+        await().until(() -> limit.refusals() >= before + 5);
+      }
+      await().until(() -> !cluster.engine("n1", "ps", "-q").orFail().isBlank());
+      new ServiceCommands(cluster).awaitConverged("db");
+    }
+  }
 }

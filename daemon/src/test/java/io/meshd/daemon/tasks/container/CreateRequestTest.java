@@ -166,6 +166,13 @@ class CreateRequestTest {
     }
   }
 
+  /** docker stop and dockerd's shutdown use it. The task here has one nanosecond. */
+  @Test
+  void engineGetsGracePeriodInWholeSeconds() throws IOException {
+    JsonNode body = body("{\"ContainerSpec\":{\"Image\":\"i\"}}", List.of(), null);
+    assertEquals(1, body.path("StopTimeout").asInt());
+  }
+
   @Test
   void pullAlwaysNamesTag() {
     assertEquals("latest", EngineImages.tag("busybox"));
