@@ -182,7 +182,7 @@ public final class Meshd {
   }
 
   /** Logs the missing privileges once; {@code meshctl doctor} shows them too. */
-  private static void logMissingPrivileges() throws InterruptedException {
+  private static void logMissingPrivileges() {
     try {
       MissingPrivilege.all().forEach(missing -> LOG.info("{}", missing));
     } catch (IOException e) {

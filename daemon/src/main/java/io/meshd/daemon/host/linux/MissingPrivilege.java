@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 
 /**
  * A privilege that this process lacks and can work without, as in a user namespace or with fewer
@@ -20,9 +18,9 @@ import java.util.concurrent.FutureTask;
 public record MissingPrivilege(String what, String cost) {
 
   /** Finds the missing ones by trying; changes nothing. */
-  public static List<MissingPrivilege> all() throws IOException, InterruptedException {
+  public static List<MissingPrivilege> all() throws IOException {
     List<MissingPrivilege> all = new ArrayList<>();
-    if (!canRaisePriority()) {
+    if (!Scheduling.permitsRealtime()) {
       all.add(
           new MissingPrivilege(
               "cannot raise the priority of the data plane threads (needs CAP_SYS_NICE)",
@@ -72,17 +70,6 @@ public record MissingPrivilege(String what, String cost) {
       }
     }
     return missing;
-  }
-
-  /** Whether a thread may get real-time priority; tried on a thread that ends at once. */
-  private static boolean canRaisePriority() throws InterruptedException {
-    FutureTask<Integer> first = new FutureTask<>(() -> Scheduling.set(Scheduling.Policy.REALTIME));
-    Thread.ofPlatform().daemon().name("may-go-first").start(first);
-    try {
-      return first.get() == 0;
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
-    }
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The watchdog's thread sleeps on the CPU clock of the watched one, so it rarely wakes on an
  * idle node. It would spin on the same method if it called it. Its loop therefore shares as little
  * code as possible: it avoids {@link Libc}, memory segments' accessors and logging.
+ *
+ * <p>Nothing watches the watchdog, so it gets its priority only when the JVM has linked its calls.
+ * Linking waits for other threads in sleeps of a microsecond. These are too short for them to run,
+ * and keep the kernel from throttling the thread, so a node with one CPU could hang for good.
  */
 @SuppressWarnings("restricted") // FFM calls
 public final class RealtimeWatchdog implements AutoCloseable {
@@ -32,6 +37,9 @@ public final class RealtimeWatchdog implements AutoCloseable {
 
   /** A thread that takes longer to use its budget sleeps in between, as one that runs timers. */
   private static final long BUSY_PERIOD = 4 * BUDGET;
+
+  /** The JVM links a method handle at its first call, and again after 127 calls. */
+  private static final int WARM_UP_CHECKS = 130;
 
   private static final int SCHED_OTHER = 0;
 
@@ -53,10 +61,15 @@ public final class RealtimeWatchdog implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile int threadId;
 
-  /** Starts to watch the calling thread. */
+  /** Starts to watch the calling thread, which must get its priority only afterwards. */
   public void watchCurrentThread() {
     int watched = Libc.gettid();
-    thread = Thread.ofPlatform().daemon().name("rt-watchdog").start(() -> run(watched));
+    Semaphore ready = new Semaphore(0);
+    thread = Thread.ofPlatform().daemon().name("rt-watchdog").start(() -> run(watched, ready));
+    ready.acquireUninterruptibly();
+    if (Scheduling.set(threadId, Scheduling.Policy.WATCHDOG) != 0) {
+      close(); // realtime policies are not permitted
+    }
   }
 
   /** Tells that the watched thread is not stuck. */
@@ -75,26 +88,42 @@ public final class RealtimeWatchdog implements AutoCloseable {
     return true;
   }
 
-  private void run(int watched) {
+  private void run(int watched, Semaphore ready) {
     threadId = Libc.gettid();
-    if (Scheduling.set(Scheduling.Policy.WATCHDOG) != 0) {
-      return; // realtime policies are not permitted
-    }
     try (Arena arena = Arena.ofConfined()) {
-      long timespec = arena.allocateFrom(JAVA_LONG, 0, BUDGET).address();
       long priority = arena.allocateFrom(JAVA_INT, 0).address();
-      int clock = ~watched << 3 | 6; // as pthread_getcpuclockid(3) computes it
-      int error = 0;
-      while (!closed && (error == 0 || error == Errno.EINTR)) {
-        progressed = false;
-        long start = System.nanoTime();
-        error = call(CLOCK_NANOSLEEP, clock, 0, timespec);
-        if (error == 0 && !progressed && System.nanoTime() - start < BUSY_PERIOD) {
-          call(SCHED_SETSCHEDULER, watched, SCHED_OTHER | Scheduling.SCHED_RESET_ON_FORK, priority);
-          demoted = true;
-        }
+      long noTime = arena.allocateFrom(JAVA_LONG, 0, 0).address();
+      long budget = arena.allocateFrom(JAVA_LONG, 0, BUDGET).address();
+      for (int i = 0; i < WARM_UP_CHECKS; i++) {
+        check(watched, noTime, priority);
       }
+      demoted = false;
+      ready.release();
+      boolean watching = true;
+      while (watching && !closed) {
+        watching = check(watched, budget, priority);
+      }
+      demote(threadId, priority); // the end of a thread also runs the JVM's code
+    } finally {
+      ready.release(); // also after an error
     }
+  }
+
+  /** Sleeps while the thread uses this CPU time. Returns false if it no longer exists. */
+  private boolean check(int watched, long timespec, long priority) {
+    int clock = ~watched << 3 | 6; // as pthread_getcpuclockid(3) computes it
+    progressed = false;
+    long start = System.nanoTime();
+    int error = call(CLOCK_NANOSLEEP, clock, 0, timespec);
+    if (error == 0 && !progressed && System.nanoTime() - start < BUSY_PERIOD) {
+      demote(watched, priority);
+      demoted = true;
+    }
+    return error == 0 || error == Errno.EINTR;
+  }
+
+  private static void demote(int thread, long priority) {
+    call(SCHED_SETSCHEDULER, thread, SCHED_OTHER | Scheduling.SCHED_RESET_ON_FORK, priority);
   }
 
   private static int call(MemorySegment function, int a, int b, long address) {

@@ -9,6 +9,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,16 +70,37 @@ public final class Scheduling {
 
   /** Returns 0, or {@code -errno} with nothing changed. */
   public static int set(Policy policy) {
+    return set(0, policy);
+  }
+
+  /** Whether threads may get a realtime policy. Tries that on one that runs no code meanwhile. */
+  public static boolean permitsRealtime() {
+    CompletableFuture<Integer> id = new CompletableFuture<>();
+    CompletableFuture<Boolean> permitted = new CompletableFuture<>();
+    Thread.ofPlatform()
+        .daemon()
+        .name("realtime-probe")
+        .start(
+            () -> {
+              id.complete(Libc.gettid());
+              permitted.join();
+            });
+    int thread = id.join();
+    permitted.complete(set(thread, Policy.REALTIME) == 0 && set(thread, Policy.ORDINARY) == 0);
+    return permitted.join();
+  }
+
+  static int set(int thread, Policy policy) {
     try (Arena arena = Arena.ofConfined()) {
       int result =
           Libc.schedSetscheduler(
-              0,
+              thread,
               policy.number | SCHED_RESET_ON_FORK,
               arena.allocateFrom(JAVA_INT, policy.priority));
       if (result < 0) {
         LOG.debug(
             "cannot give thread {} the scheduling policy {}: {}",
-            Thread.currentThread().getName(),
+            thread == 0 ? Thread.currentThread().getName() : thread,
             policy,
             Libc.strerror(-result));
       }

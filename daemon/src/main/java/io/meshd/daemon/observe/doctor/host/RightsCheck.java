@@ -10,7 +10,7 @@ import java.util.List;
 /** Reports privileges that the kernel denies this daemon, and what does not work without them. */
 public record RightsCheck() implements Check {
   @Override
-  public void run(Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException {
     List<MissingPrivilege> missing = MissingPrivilege.all();
     missing.forEach(
         privilege ->
