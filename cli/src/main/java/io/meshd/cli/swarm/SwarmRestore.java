@@ -9,6 +9,7 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,6 +27,12 @@ public final class SwarmRestore extends CliCommand {
       description = "Decrypt the backup with the passphrase on the first line of this file")
   String passphraseFile = "";
 
+  @Option(
+      names = "--without-data",
+      description =
+          "Restore even if this node lacks volumes or directories of the manager's services")
+  boolean withoutData;
+
   @Override
   public Arguments rule() {
     return Arguments.exactly(1, "[OPTIONS] FILE");
@@ -33,8 +40,13 @@ public final class SwarmRestore extends CliCommand {
 
   @Override
   public int run() {
-    String query =
-        advertiseAddr.isEmpty() ? "" : "?advertiseAddr=" + ApiClient.encode(advertiseAddr);
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    if (!advertiseAddr.isEmpty()) {
+      query.add("advertiseAddr=" + ApiClient.encode(advertiseAddr));
+    }
+    if (withoutData) {
+      query.add("withoutData=true");
+    }
     String nodeId = restore(Paths.RESTORE + query, backup(Path.of(argument(0))));
     out().printf("Swarm restored: current node (%s) is now a manager.%n", nodeId);
     return 0;

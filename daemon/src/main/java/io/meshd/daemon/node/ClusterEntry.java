@@ -51,15 +51,17 @@ final class ClusterEntry {
   private final Node node;
   private final RoleOpener roles;
   private final ClusterExit exit;
+  private final RestoredData data;
   private final MeshdConfig config;
   private final IdentityStore identities;
   private final Ids ids = Ids.random();
   private volatile @Nullable PendingJoin lastJoin;
 
-  ClusterEntry(Node node, RoleOpener roles, ClusterExit exit) {
+  ClusterEntry(Node node, RoleOpener roles, ClusterExit exit, RestoredData data) {
     this.node = node;
     this.roles = roles;
     this.exit = exit;
+    this.data = data;
     config = roles.config();
     identities = roles.identities();
   }
@@ -171,11 +173,15 @@ final class ClusterEntry {
     return SwarmRequests.warnings(request, identity.advertiseAddress(), joined.seenAddress());
   }
 
-  String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey)
+  String restore(
+      byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey, boolean withoutData)
       throws IOException, InterruptedException {
     requireInactive();
     Backup backup =
         RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
+    if (!withoutData) {
+      data.require(backup.state(), backup.head().nodeId());
+    }
     String listen = SwarmRequests.restoredListenAddress(backup.head(), config.listenAddr());
     return startFirstManager(
         located(backup.identity()).withListenAddress(listen),

@@ -39,8 +39,12 @@ record LocalSwarm(
   }
 
   @Override
-  public String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey) {
-    return change(() -> entry.restore(file, advertiseAddr, unlockKey));
+  public String restore(
+      byte[] file,
+      @Nullable String advertiseAddr,
+      @Nullable String unlockKey,
+      boolean withoutData) {
+    return change(() -> entry.restore(file, advertiseAddr, unlockKey, withoutData));
   }
 
   @Override

@@ -88,7 +88,7 @@ public final class Node implements AutoCloseable {
     roles = new RoleOpener(config, new IdentityStore(config.dataDir()), control, description);
     roleChanges = new RoleChanges(this, roles);
     exit = new ClusterExit(this, roles);
-    entry = new ClusterEntry(this, roles, exit);
+    entry = new ClusterEntry(this, roles, exit, new RestoredData(engine));
     standby =
         new StandbyPlugin(
             engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json"));

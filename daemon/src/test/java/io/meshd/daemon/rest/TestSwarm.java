@@ -93,7 +93,11 @@ public class TestSwarm implements SwarmControl {
   }
 
   @Override
-  public String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey) {
+  public String restore(
+      byte[] file,
+      @Nullable String advertiseAddr,
+      @Nullable String unlockKey,
+      boolean withoutData) {
     throw new ApiException(400, "the file is not a swarm backup");
   }
 

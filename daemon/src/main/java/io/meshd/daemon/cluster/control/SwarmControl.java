@@ -61,12 +61,14 @@ public interface SwarmControl {
    * @param advertiseAddr this machine's address or interface, if it is another one than the manager
    *     had; null to keep that
    * @param unlockKey as it was shown to the user; null for none
+   * @param withoutData whether the manager's services may start without their local data
    * @return the node's ID
    * @throws io.meshd.daemon.http.ApiException 503 when the node is in a cluster already, 401 when
-   *     the file opens with another unlock key only, 400 with a complete sentence for an unusable
-   *     file; nothing has changed then
+   *     the file opens with another unlock key only, 409 when data is missing, 400 with a complete
+   *     sentence for an unusable file; nothing has changed then
    */
-  String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey);
+  String restore(
+      byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey, boolean withoutData);
 
   LocalStatus localStatus();
 

@@ -151,7 +151,10 @@ public final class SwarmRoutes {
               String created =
                   control()
                       .restore(
-                          file, exchange.query("advertiseAddr"), exchange.header(Paths.UNLOCK_KEY));
+                          file,
+                          exchange.query("advertiseAddr"),
+                          exchange.header(Paths.UNLOCK_KEY),
+                          exchange.flag("withoutData"));
               return new Result<>(created, control().localStatus().clusterId());
             });
     exchange.respond(200, nodeId);

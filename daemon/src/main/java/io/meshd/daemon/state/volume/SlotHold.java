@@ -129,7 +129,7 @@ public record SlotHold(
   private static List<SlotSource> own(
       ClusterState state, VolumeHome home, List<SlotSource> local, boolean earlierRules) {
     return local.stream()
-        .filter(source -> source.own() && source.writable() && source.wasMounted(home))
+        .filter(source -> source.isWrittenAt(home))
         .filter(source -> !earlierRules || source.isKnownToBeLocal(home))
         .filter(_ -> CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS)
         .toList();

@@ -40,6 +40,15 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
         .toList();
   }
 
+  /** The slot's own sources that it may have written to at that home. */
+  public static List<SlotSource> writtenAt(ServiceRecord service, VolumeHome home) {
+    return of(service, home).stream().filter(source -> source.isWrittenAt(home)).toList();
+  }
+
+  boolean isWrittenAt(VolumeHome home) {
+    return own && writable() && wasMounted(home);
+  }
+
   /** Whether a service with these sources is a job, or only reads them. */
   static boolean areSecondary(ServiceRecord service, List<SlotSource> sources) {
     return ServiceSpecs.job(service.spec()) || sources.stream().noneMatch(SlotSource::writable);
