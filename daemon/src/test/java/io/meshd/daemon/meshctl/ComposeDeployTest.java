@@ -225,7 +225,8 @@ class ComposeDeployTest extends ComposeOnSimulation {
     compose("db: {volumes: [{type: bind, source: /srv, target: /srv}]}")
         .assertFails("/srv is a new or changed bind source", "host2");
     loseNode(2);
-    compose(project).assertFails("host2", "is down");
+    compose(project).assertFails("host2", "is down", "--label-rm meshd.compose.project.");
+    assertTrue(findings().contains("--label-rm " + NODE_LABEL + " host2"), this::findings);
     meshctl("node rm --force host2");
     compose(project).assertFails("was removed", NODE_LABEL);
   }

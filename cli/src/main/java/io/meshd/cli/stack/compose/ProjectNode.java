@@ -34,7 +34,7 @@ final class ProjectNode {
   ProjectNode(ExistingStack stack, PlanReport report) {
     this.stack = stack;
     this.report = report;
-    this.label = "meshd.compose.project." + stack.name();
+    this.label = ComposeLabels.PROJECT + stack.name();
     List<String> labeled =
         stack.nodes().values().stream()
             .filter(node -> ExistingStack.labels(node).containsKey(label))
@@ -175,8 +175,13 @@ final class ProjectNode {
     }
     if (obstacle(node) != null) {
       report.refuse(
-          "the project's node %s, which its tied services need, %s"
-              .formatted(hostname(), obstacle(node)));
+          "the project's node %s, which its tied services need, %s%s"
+              .formatted(
+                  hostname(),
+                  obstacle(node),
+                  TaskWaits.isReady(node)
+                      ? ""
+                      : "; if it is lost, " + ComposeLabels.howToLeave(stack.name(), hostname())));
     }
     if (!isCalled() && stack.services().isEmpty()) {
       checkUnseenEngine(node);

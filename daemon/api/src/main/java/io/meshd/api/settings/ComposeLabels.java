@@ -19,6 +19,9 @@ public final class ComposeLabels {
    */
   public static final String NODE = "meshd.compose.node";
 
+  /** With a stack's name: on the project's node. */
+  public static final String PROJECT = "meshd.compose.project.";
+
   /** On a service with Compose's life cycle. Those that 0.7 deployed lack it, and have Swarm's. */
   public static final String LIFE_CYCLE = "meshd.compose.life-cycle";
 
@@ -77,6 +80,12 @@ public final class ComposeLabels {
   public static String risks(Collection<String> services) {
     return "these services have Swarm's life cycle, not Compose's: %s. Each new task, also after a crash or a reboot, gets another hostname and empty VOLUMEs where the file mounts nothing, and a failing health check kills it"
         .formatted(String.join(", ", services));
+  }
+
+  /** How a project gets from its node to another. */
+  public static String howToLeave(String stack, String node) {
+    return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there"
+        .formatted(stack, PROJECT, node);
   }
 
   /** The value of {@link #STOPPED_FOR}. */

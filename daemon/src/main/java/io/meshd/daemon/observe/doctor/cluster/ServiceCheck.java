@@ -4,6 +4,7 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.observe.doctor.check.Check;
@@ -14,12 +15,15 @@ import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ImagePull;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -197,6 +201,16 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
                 .noneMatch(node -> Constraint.allMatch(some, node));
     if (condition.missing() == 0 || all.isEmpty() || !unmet.test(all)) {
       return "remove the cause";
+    }
+    Map<String, String> labels =
+        Objects.requireNonNullElse(condition.service().spec().labels(), Map.of());
+    NodeRecord home = state.nodes().get(labels.getOrDefault(ComposeLabels.NODE, ""));
+    if (home != null && !home.up() && all.contains("node.id == " + home.id())) {
+      return "start %s, the node of its project; if that is lost, %s"
+          .formatted(
+              home.hostname(),
+              ComposeLabels.howToLeave(
+                  labels.getOrDefault(SpecOutline.STACK_LABEL, "STACK"), home.hostname()));
     }
     List<String> alone = all.stream().filter(one -> unmet.test(List.of(one))).toList();
     return "no ready and active node has `%s`: change a node, or the service's constraints"
