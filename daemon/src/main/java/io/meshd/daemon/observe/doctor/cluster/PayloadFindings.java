@@ -22,7 +22,7 @@ public final class PayloadFindings {
               FindingCode.SUPERSEDED_VERSION,
               "service %s uses a superseded version of %s %s"
                   .formatted(use.service().name(), noun, use.payload().name()),
-              "deploy its stack again, or update it with both --%s-rm and --%s-add"
+              "unless you have rolled it back, deploy its stack again, or update it with both --%s-rm and --%s-add"
                   .formatted(noun, noun));
     }
     return notes.findings();

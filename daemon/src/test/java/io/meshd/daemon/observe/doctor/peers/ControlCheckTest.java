@@ -10,6 +10,8 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.RemovedNodeException;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -88,6 +90,20 @@ class ControlCheckTest {
     Finding closed = findingAboutSilent(onLoopback(port));
     assertEquals(Result.ERROR, closed.result());
     assertTrue(String.valueOf(closed.mend()).startsWith("allow TCP " + port + " from"));
+  }
+
+  @Test
+  void removedNodeIsToLeave() throws Exception {
+    Notes notes = new Notes("n1", "control");
+    Clocks refusing =
+        (_, _) -> {
+          throw new ApiException(403, RemovedNodeException.refusalOf("id"));
+        };
+    assertFalse(
+        ControlCheck.judge(
+            false, nodes(1), new SharedClocks(refusing), "192.0.2.1", RoundTrip.NONE, notes));
+    String fix = String.valueOf(notes.findings().getFirst().mend());
+    assertTrue(fix.startsWith("run `meshctl swarm leave --force` on this node"), fix);
   }
 
   /** No node answers a manager without a certificate, which looks like a firewall. */
