@@ -196,10 +196,11 @@ class MaintenanceDayTest {
   void recoversFromRestoreOfBackupThatLacksTheRunningDatabase() {
     meshctl("node demote n2 n3");
     cluster.awaitLeader(List.of("n1"));
-    meshctl("swarm backup /run/backup");
+    String backup = cluster.state().resolve("backup").toString();
+    cluster.meshctl(List.of("swarm", "backup", backup));
     var _ = services.update("day_redis", "--force");
     meshctl("swarm leave --force");
-    meshctl("swarm restore /run/backup");
+    cluster.meshctl(List.of("swarm", "restore", backup));
     awaitRecovery();
   }
 
