@@ -211,6 +211,7 @@ final class SoakRound {
         "n4",
         "docker -H unix:///run/meshd/meshd.sock run --rm --name own@ --network stack@_net busybox true");
     meshctl("n2", "service access stack@_web@");
+    meshctl("n2", "service run stack@_web@ true");
     await().untilAsserted(() -> meshctl("n1", "exec stack@_web@ true"));
     String report = cluster.meshctl("n1", "doctor").out();
     assertTrue(report.contains(numbered("stack@_pending")), report);
