@@ -57,6 +57,7 @@ public final class RealtimeWatchdog implements AutoCloseable {
 
   private volatile boolean progressed;
   private volatile boolean demoted;
+  private volatile boolean warm;
   private volatile boolean closed;
   private volatile @Nullable Thread thread;
   private volatile int threadId;
@@ -97,7 +98,7 @@ public final class RealtimeWatchdog implements AutoCloseable {
       for (int i = 0; i < WARM_UP_CHECKS; i++) {
         check(watched, noTime, priority);
       }
-      demoted = false;
+      warm = true;
       ready.release();
       boolean watching = true;
       while (watching && !closed) {
@@ -117,7 +118,7 @@ public final class RealtimeWatchdog implements AutoCloseable {
     int error = call(CLOCK_NANOSLEEP, clock, 0, timespec);
     if (error == 0 && !progressed && System.nanoTime() - start < BUSY_PERIOD) {
       demote(watched, priority);
-      demoted = true;
+      demoted = warm;
     }
     return error == 0 || error == Errno.EINTR;
   }
