@@ -1,7 +1,9 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.FixedText;
 import java.io.IOException;
+import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.jspecify.annotations.Nullable;
 
 /** A manager answers that this node was removed from the cluster. */
@@ -16,6 +18,12 @@ public final class RemovedNodeException extends IOException {
   /** Whether an error response says that the caller was removed. */
   public static boolean isSaidBy(int status, String answer) {
     return status == FORBIDDEN && FixedText.NODE_REMOVED.matches(answer);
+  }
+
+  /** The same for a failed call, which has the response among its causes. */
+  public static boolean isSaidBy(@Nullable Throwable failure) {
+    ApiException refusal = ExceptionUtils.throwableOfType(failure, ApiException.class);
+    return refusal != null && isSaidBy(refusal.status(), refusal.text());
   }
 
   /** The managers' response to a node that is not in their state. */

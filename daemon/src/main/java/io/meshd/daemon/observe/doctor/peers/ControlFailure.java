@@ -2,14 +2,12 @@ package io.meshd.daemon.observe.doctor.peers;
 
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
-import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.NodeWords;
 import io.meshd.daemon.state.NodeRecord;
 import java.net.ConnectException;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import org.apache.commons.lang3.exception.ExceptionUtils;
 
 /** Why a node's control port gave no response, as far as the asking node can observe it. */
 public enum ControlFailure {
@@ -34,8 +32,7 @@ public enum ControlFailure {
     if (failed.error() instanceof SSLPeerUnverifiedException) {
       return OTHER_NODE;
     }
-    ApiException refusal = ExceptionUtils.throwableOfType(failed.error(), ApiException.class);
-    if (refusal != null && RemovedNodeException.isSaidBy(refusal.status(), refusal.text())) {
+    if (RemovedNodeException.isSaidBy(failed.error())) {
       return REMOVED;
     }
     String withoutHostname = String.valueOf(failed.failure()).replaceFirst("^node [^ ]+", "");
@@ -54,7 +51,7 @@ public enum ControlFailure {
           case HUNG -> "is open, but its meshd does not respond";
           case CERTIFICATE -> "is open, but the TLS handshake fails";
           case OTHER_NODE -> "belongs to another node";
-          case REMOVED -> "refuses this node";
+          case REMOVED -> "refuses the request";
           case REFUSED, SILENT -> "does not respond";
         };
     return "TCP %s of %s %s".formatted(node.controlAddress(), node.hostname(), observed);
@@ -74,7 +71,8 @@ public enum ControlFailure {
       case OTHER_NODE ->
           "if that machine has joined again, remove its old entry: " + NodeWords.removal(node);
       case REMOVED ->
-          "run `meshctl swarm leave --force` on this node, and let it join again; until then, its other findings about the swarm are consequences";
+          "if you have removed %s, run `meshctl swarm leave --force` there, and let it join again; its other findings about the swarm are consequences"
+              .formatted(from.isEmpty() ? "this node" : from);
       case SILENT ->
           "allow TCP %d from %s to %s, and check that the node is up"
               .formatted(ControlCheck.portOf(node), from, node.address());

@@ -103,7 +103,8 @@ class ControlCheckTest {
         ControlCheck.judge(
             false, nodes(1), new SharedClocks(refusing), "192.0.2.1", RoundTrip.NONE, notes));
     String fix = String.valueOf(notes.findings().getFirst().mend());
-    assertTrue(fix.startsWith("run `meshctl swarm leave --force` on this node"), fix);
+    assertTrue(
+        fix.startsWith("if you have removed 192.0.2.1, run `meshctl swarm leave --force`"), fix);
   }
 
   /** No node answers a manager without a certificate, which looks like a firewall. */
