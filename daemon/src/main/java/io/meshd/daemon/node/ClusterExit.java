@@ -7,6 +7,7 @@ import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -92,7 +93,8 @@ final class ClusterExit implements AutoCloseable {
             node.api().mountedSockets(),
             _ -> {},
             _ -> null,
-            _ -> List.of())) {
+            _ -> List.of(),
+            HeldSlots.NONE)) {
       roles.identities().beginLeave();
       node.stopWaiting();
       opened.leave(left::leave);

@@ -21,6 +21,7 @@ import io.meshd.daemon.tasks.plugin.NetworkPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
+import io.meshd.daemon.tasks.reconcile.LocalSlots;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.tasks.reconcile.NeededImages;
 import io.meshd.daemon.tasks.reconcile.Reconciler;
@@ -28,6 +29,7 @@ import io.meshd.daemon.tasks.reconcile.RequestedPulls;
 import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
+import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.PrivateFiles;
@@ -72,7 +74,8 @@ final class NodeTasks implements AutoCloseable {
       MountedSockets mountedSockets,
       TaskReports.Sink sink,
       Function<String, @Nullable String> registryAuth,
-      PayloadFolders.Source payloadFiles)
+      PayloadFolders.Source payloadFiles,
+      HeldSlots slots)
       throws IOException {
     this.nodeId = nodeId;
     payloads = new PayloadFolders(config.runDir().resolve("payloads"), payloadFiles);
@@ -104,6 +107,7 @@ final class NodeTasks implements AutoCloseable {
                   new BridgeSteps(
                       () -> egress.prepare(states.get()),
                       plumbing.bridges().firewall()::coverBridges),
+                  slots,
                   reports));
       tasks = new CombinedRuntime(processes, containers);
       keptImages = opened.add(new KeptImages(engine));
@@ -152,7 +156,8 @@ final class NodeTasks implements AutoCloseable {
         sockets,
         reports -> role.get().report(reports),
         id -> registryAuth(role.get().state().tasks().get(id)),
-        new TaskPayloads(() -> role.get().state()));
+        new TaskPayloads(() -> role.get().state()),
+        new LocalSlots(role.get().identity().nodeId(), () -> role.get().state()));
   }
 
   static Path containerDirectory(MeshdConfig config) {

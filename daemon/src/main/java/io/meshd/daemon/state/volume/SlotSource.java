@@ -68,7 +68,8 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
         && !source.contains(".Task.Name");
   }
 
-  static boolean isOwn(ServiceRecord service, Containers.Mount mount) {
+  /** Whether no other replica of the service has the same source. */
+  public static boolean isOwn(ServiceRecord service, Containers.Mount mount) {
     return ServiceSpecs.replicas(service.spec()) <= 1
         || String.valueOf(mount.source()).contains(".Task.Slot");
   }

@@ -182,6 +182,7 @@ final class ContainerRestarts {
         prepared = true;
       }
       if (due && keepsContainer()) {
+        engine.sources.requirePresent(task.task());
         engine.start(id);
         causes.noteStart();
         causes.forgetEngineChange();

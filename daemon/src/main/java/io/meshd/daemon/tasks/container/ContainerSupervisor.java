@@ -10,6 +10,7 @@ import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.runtime.AbstractTaskRuntime;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.ImageStore;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.daemon.tasks.runtime.RestartPermit;
@@ -62,6 +63,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       MountedSockets swarm,
       HostPermissions permissions,
       BridgeSteps bridges,
+      HeldSlots slots,
       TaskStatus.Listener listener)
       throws IOException {
     this(
@@ -72,6 +74,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         swarm,
         permissions,
         bridges,
+        slots,
         listener,
         ContainerTask.Limits.ORDINARY);
   }
@@ -85,6 +88,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       MountedSockets swarm,
       HostPermissions permissions,
       BridgeSteps bridges,
+      HeldSlots slots,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)
       throws IOException {
@@ -92,7 +96,14 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.limits = limits;
     this.engine = engine;
     this.containers =
-        new EngineContainers(engine, registryAuth, payloads, swarm, permissions, bridges);
+        new EngineContainers(
+            engine,
+            registryAuth,
+            payloads,
+            swarm,
+            permissions,
+            bridges,
+            new UsedSources(folder, engine, slots));
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;
@@ -314,6 +325,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
 
   /** Removes the containers of all tasks, for a node that leaves its cluster. */
   public void removeContainers() throws IOException {
+    containers.sources.clear();
     kept.save();
     orphans.removeAll();
   }

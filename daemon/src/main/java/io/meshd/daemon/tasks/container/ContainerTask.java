@@ -24,7 +24,6 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -102,10 +101,10 @@ final class ContainerTask extends ManagedTask {
   private final EngineContainers engine;
   private final ExitCauses causes;
   private final ContainerRestarts restarts;
+  private final StartedMounts startedMounts;
   private final Limits limits;
   private final EnginePolls polls = new EnginePolls();
   private final Thread thread;
-  private final AtomicBoolean examining = new AtomicBoolean();
 
   private volatile boolean closed;
   private volatile boolean healthCheck;
@@ -142,6 +141,7 @@ final class ContainerTask extends ManagedTask {
     this.engine = engine;
     this.causes = engine.exitCauses();
     this.restarts = new ContainerRestarts(this, file, engine, causes, limits);
+    this.startedMounts = new StartedMounts(this, engine);
     this.limits = limits;
     this.thread = Thread.ofVirtual().name("container-" + stored.task().id()).unstarted(this::run);
   }
@@ -337,33 +337,11 @@ final class ContainerTask extends ManagedTask {
     return kinds;
   }
 
-  /**
-   * Examines the mounts of a task that an earlier release has started. A file system may hang, so
-   * another thread does it.
-   */
-  private void examineInheritedMounts() {
-    if (FoundMounts.areKinds(stored().mountData())
-        || Objects.requireNonNull(task().container()).mounts().isEmpty()
-        || examining.getAndSet(true)) {
-      return;
+  /** Takes the kinds of the mounts of a task that an earlier release has started. */
+  synchronized void setMountKinds(List<String> kinds) {
+    if (!closed) {
+      change(stored().withMountData(kinds));
     }
-    Thread.ofVirtual()
-        .name("container-mounts")
-        .start(
-            () -> {
-              try {
-                List<String> kinds = engine.mounts.of(task());
-                synchronized (this) {
-                  if (!closed) {
-                    change(stored().withMountData(kinds));
-                  }
-                }
-              } catch (IOException e) {
-                LOG.debug("task {}: {}", task().id(), e.toString()); // follow() tries again
-              } finally {
-                examining.set(false);
-              }
-            });
   }
 
   private synchronized void beginStart() {
@@ -436,7 +414,7 @@ final class ContainerTask extends ManagedTask {
     causes.noteRunning();
     healthCheck = !container.health().isEmpty();
     paused = container.status().equals("paused");
-    examineInheritedMounts();
+    startedMounts.record();
     if (stored().phase() == Phase.STARTING) {
       onProcess(container);
       if (stored().health() == null && (stored().phase() == Phase.RUNNING || isStopping())) {
@@ -507,6 +485,7 @@ final class ContainerTask extends ManagedTask {
       engine.names.claim(task(), id);
       engine.start(id);
       causes.noteStart();
+      startedMounts.record();
     } catch (RefusedException e) {
       end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(messageOf(e)), null);
     }

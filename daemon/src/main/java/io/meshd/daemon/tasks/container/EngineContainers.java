@@ -57,6 +57,7 @@ final class EngineContainers {
   final EngineImages images;
   final ChosenNames names;
   final FoundMounts mounts;
+  final UsedSources sources;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -74,7 +75,9 @@ final class EngineContainers {
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
-      BridgeSteps bridges) {
+      BridgeSteps bridges,
+      UsedSources sources) {
+    this.sources = sources;
     this.bridges = bridges;
     this.permissions = permissions;
     this.swarm = swarm;
@@ -155,6 +158,7 @@ final class EngineContainers {
     }
     coverBridges(container);
     swarm.checkVolumes(container, calls);
+    sources.requirePresent(task);
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
     for (int i = 1; i < joined.size(); i++) {

@@ -16,6 +16,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.daemon.tasks.runtime.RunningTask;
 import io.meshd.daemon.tasks.runtime.ShutdownStop;
@@ -559,6 +560,7 @@ class ContainerTaskTest {
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
         new BridgeSteps(() -> {}, _ -> {}),
+        HeldSlots.NONE,
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -619,7 +621,8 @@ class ContainerTaskTest {
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
                 new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
                 HostPermissions.NONE,
-                new BridgeSteps(() -> {}, _ -> {})),
+                new BridgeSteps(() -> {}, _ -> {}),
+                new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE)),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

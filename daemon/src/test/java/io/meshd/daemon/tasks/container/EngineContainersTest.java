@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.container;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,14 +17,17 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,6 +102,46 @@ class EngineContainersTest {
     assertFalse(
         later.areIn(
             Json.MAPPER.valueToTree(Map.of("Mounts", List.of(Map.of("Name", "b".repeat(64)))))));
+  }
+
+  /** The file is as 0.9 writes it, with the digest of the name rows. */
+  @Test
+  void storedSourcesOfReleasedFormatAreRequired(@TempDir Path folder) throws IOException {
+    Files.writeString(
+        folder.resolve("used-sources"),
+        """
+        {"entries": [{"slot": {"serviceId": "s1", "number": 1, "since": "2027-01-01T00:00:00Z"},
+          "sources": ["bc51e9e65d79e1c90ba544ab2eae1044ccdf8c1af7a559ba375cba4276f7d99e"]}]}
+        """);
+    answer("/version", Map.of("ApiVersion", "1.41", "MinAPIVersion", "1.12"));
+    engine.openUnix(folder.resolve("engine"));
+    HeldSlots slots =
+        new HeldSlots() {
+          @Override
+          public @Nullable Writer writer(String taskId) {
+            return null;
+          }
+
+          @Override
+          public String nameIfHere(Slot slot) {
+            return slot.serviceId() + "." + slot.number() + " of " + slot.since();
+          }
+        };
+    UsedSources sources =
+        new UsedSources(folder, new Engine(folder.resolve("engine"), folder.resolve("own")), slots);
+
+    sources.requirePresent(task(mountOf("other")));
+    RefusedException refusal =
+        assertThrows(RefusedException.class, () -> sources.requirePresent(task(mountOf("rows"))));
+
+    assertEquals(
+        "the volume rows with the data of s1.1 of 2027-01-01T00:00:00Z no longer exists on this node: mount its disk, or restore it while the service is stopped; to start without that data, run `docker volume create rows` there",
+        refusal.getMessage());
+  }
+
+  private static String mountOf(String volume) {
+    return ", \"Mounts\": [{\"Type\": \"volume\", \"Source\": \"%s\", \"Target\": \"/data\"}]"
+        .formatted(volume);
   }
 
   /** The state on disk may be older than a task that a killed daemon had accepted. */
@@ -246,7 +290,8 @@ class EngineContainersTest {
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
-        new BridgeSteps(() -> {}, _ -> {}));
+        new BridgeSteps(() -> {}, _ -> {}),
+        new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE));
   }
 
   private static Map<String, Object> container(String id, List<String> names) {
