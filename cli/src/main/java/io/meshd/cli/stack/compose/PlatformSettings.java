@@ -3,6 +3,7 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Nodes;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,7 +105,7 @@ final class PlatformSettings {
             .task
             .at("/Placement/Constraints")
             .valueStream()
-            .anyMatch(constraint -> constraint.asText().equals("node.id == " + projectNode));
+            .anyMatch(constraint -> constraint.asText().equals(ComposeLabels.tieTo(projectNode)));
     List<Nodes.Node> candidates =
         nodes.stream().filter(node -> !tied || node.id().equals(projectNode)).toList();
     if (candidates.isEmpty()

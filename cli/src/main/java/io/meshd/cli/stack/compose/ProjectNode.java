@@ -81,10 +81,6 @@ final class ProjectNode {
     return stack.hostname(id);
   }
 
-  private static String constraint(String nodeId) {
-    return "node.id == " + nodeId;
-  }
-
   /** Whether the last deploy has tied the service to the project's node. */
   static boolean wasTied(JsonNode deployed) {
     return wasTied(deployed, deployed.at("/Spec/Labels").path(ComposeLabels.NODE).asText());
@@ -94,7 +90,7 @@ final class ProjectNode {
     return deployed
         .at("/Spec/TaskTemplate/Placement/Constraints/0")
         .asText()
-        .equals(constraint(nodeId));
+        .equals(ComposeLabels.tieTo(nodeId));
   }
 
   void place(PlannedService service, ProjectImages images) {
@@ -131,7 +127,10 @@ final class ProjectNode {
     if (service.kept != null
         && (service.convertedTask != null
             || (service.deployed.isMissingNode() && service.kept.holdsData(service)))) {
-      service.task.withArray("/Placement/Constraints").add(constraint(service.kept.nodeId()));
+      service
+          .task
+          .withArray("/Placement/Constraints")
+          .add(ComposeLabels.tieTo(service.kept.nodeId()));
     }
   }
 
@@ -155,7 +154,7 @@ final class ProjectNode {
   /** Returns the node, or null if it was removed. */
   private Nodes.@Nullable Node tie(PlannedService service, String nodeId) {
     service.tiedTo = nodeId;
-    service.task.withArray("/Placement/Constraints").add(constraint(nodeId));
+    service.task.withArray("/Placement/Constraints").add(ComposeLabels.tieTo(nodeId));
     if (service.isPlain()) {
       // They choose among nodes, and would only keep it from starting. Compose ignores them too.
       if (service.task.at("/Resources/Reservations") instanceof ObjectNode reserved) {

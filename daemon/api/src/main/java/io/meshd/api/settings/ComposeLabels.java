@@ -82,6 +82,11 @@ public final class ComposeLabels {
         .formatted(String.join(", ", services));
   }
 
+  /** The constraint by which a deploy ties a service to a node. */
+  public static String tieTo(String nodeId) {
+    return "node.id == " + nodeId;
+  }
+
   /** How a project gets from its node to another. */
   public static String howToLeave(String stack, String node) {
     return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there"

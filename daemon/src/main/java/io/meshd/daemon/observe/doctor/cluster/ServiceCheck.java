@@ -205,7 +205,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     Map<String, String> labels =
         Objects.requireNonNullElse(condition.service().spec().labels(), Map.of());
     NodeRecord home = state.nodes().get(labels.getOrDefault(ComposeLabels.NODE, ""));
-    if (home != null && !home.up() && all.contains("node.id == " + home.id())) {
+    if (home != null && !home.up() && all.contains(ComposeLabels.tieTo(home.id()))) {
       return "start %s, the node of its project; if that is lost, %s"
           .formatted(
               home.hostname(),
