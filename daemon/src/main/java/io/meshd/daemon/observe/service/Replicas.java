@@ -239,7 +239,11 @@ final class Replicas {
       return new Gap(
           Gap.Kind.FAILED,
           changed,
-          describe(task) + (forGood ? "; its restart policy allows no other" : ""));
+          describe(task)
+              + (forGood
+                  ? "; its restart policy allows no other, unless you run `meshctl service update --force %s`"
+                      .formatted(service.name())
+                  : ""));
     }
     if (task.running() && task.status().reports(TaskHealth.UNHEALTHY)) {
       return new Gap(Gap.Kind.FAILED, changed, describe(task));
