@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * api/docs/CHANGELOG.md). An older Engine would ignore most of them without a word.
  */
 public enum EngineFeature {
-  CREATE_MOUNTPOINT("CreateMountpoint of bind mounts", "1.42", 23),
   HEALTH_START_INTERVAL("the start interval of health checks", "1.44", 25),
   RECURSIVE_READ_ONLY("recursively read-only mounts", "1.44", 25),
   CDI_DEVICES("CDI devices", "1.44", 25),
@@ -44,12 +43,9 @@ public enum EngineFeature {
     return "%s (Engine %d, API %s)".formatted(words, release, apiVersion);
   }
 
-  /**
-   * Whether a task must not run without it. Without the others a task is only healthy later, or is
-   * rejected for its missing directory.
-   */
+  /** Whether a task must not run without it. Otherwise the task is only healthy later. */
   public boolean required() {
-    return this != CREATE_MOUNTPOINT && this != HEALTH_START_INTERVAL;
+    return this != HEALTH_START_INTERVAL;
   }
 
   /** The newest required feature of a task: an Engine that has it has all. Null for none. */
@@ -62,7 +58,6 @@ public enum EngineFeature {
 
   public boolean isUsedBy(Services.TaskSpec task) {
     return switch (this) {
-      case CREATE_MOUNTPOINT -> anyBind(task, bind -> Boolean.TRUE.equals(bind.createMountpoint()));
       case HEALTH_START_INTERVAL -> {
         Containers.HealthConfig health = task.containerSpec().healthcheck();
         yield health != null && health.startInterval() != null && health.startInterval() != 0;

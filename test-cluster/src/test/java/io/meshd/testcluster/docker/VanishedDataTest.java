@@ -85,7 +85,13 @@ final class VanishedDataTest {
     cluster.sh("n1", "meshctl service scale -d fresh=1");
     awaitSays("meshctl service ps --no-trunc fresh", 0, "no longer exists");
 
+    cluster.sh("n1", "meshctl service update -d --mount-add src=other,dst=/data fresh");
+    awaitRuns("fresh", 1);
+    assertSays(cluster.run("n1", "meshctl", "service", "rollback", "fresh"), 1, "rollback paused");
+    assertEquals("", cluster.sh("n2", "docker volume ls -qf name=notes").strip());
+
     cluster.sh("n2", "docker volume create notes");
+    await().untilAsserted(() -> cluster.sh("n2", "docker ps -qf volume=notes | grep ."));
     awaitRuns("fresh", 1);
 
     cluster.sh("n1", "meshctl service rm fresh");
@@ -114,6 +120,8 @@ final class VanishedDataTest {
 
     project.sh("mv /var/lib/disk /var/lib/away; kill -9 $(docker inspect -f {{.State.Pid}} db)");
     awaitSays("meshctl doctor", 1, "the directory /var/lib/disk/db with the data of shop_db.1");
+    assertSays(
+        project.run("n1", "meshctl service run --compose shop_db true"), 1, "no longer exists");
 
     project.sh("mv -T /var/lib/away /var/lib/disk");
     awaitRuns("shop_db", 2);

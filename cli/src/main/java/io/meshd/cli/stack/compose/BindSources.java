@@ -2,8 +2,6 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.SourceKind;
-import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,27 +118,5 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
 
   private static boolean isCreated(JsonNode mount) {
     return mount.at("/BindOptions/CreateMountpoint").asBoolean();
-  }
-
-  /** Does what Engines before 23 omit. */
-  void createMissing(PlannedService service) {
-    if (!isOnNode() || !stack.info().path("ServerVersion").asText().matches("(1\\d|20)\\..*")) {
-      return;
-    }
-    for (JsonNode mount :
-        PlannedService.mounts(service.spec, "bind").filter(BindSources::isCreated).toList()) {
-      Path source = Path.of(mount.path("Source").asText());
-      try {
-        if (Files.notExists(source)) {
-          Files.createDirectories(source);
-        }
-      } catch (IOException e) {
-        throw new Failure(
-            "cannot create a bind source of "
-                + service.name
-                + ": "
-                + FileErrors.text(source.toString(), e));
-      }
-    }
   }
 }

@@ -314,9 +314,7 @@ public final class ComposePlan implements DeployPlan {
     }
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);
-    check.warnings().stream()
-        .filter(warning -> !warning.contains("CreateMountpoint")) // see BindSources
-        .forEach(report::warn);
+    check.warnings().forEach(report::warn);
   }
 
   /** The manager can try the replacement of a service only as an update. */
@@ -379,7 +377,6 @@ public final class ComposePlan implements DeployPlan {
   }
 
   private void createNeeded() {
-    tied().forEach(binds::createMissing);
     if (tied().stream().anyMatch(one -> node.id().equals(one.tiedTo) && !one.needs().isEmpty())) {
       node.addLabel();
     }

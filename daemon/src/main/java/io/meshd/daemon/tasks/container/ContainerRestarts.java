@@ -182,7 +182,7 @@ final class ContainerRestarts {
         prepared = true;
       }
       if (due && keepsContainer()) {
-        engine.sources.requirePresent(task.task());
+        engine.prepareSources(task.task());
         engine.start(id);
         causes.noteStart();
         causes.forgetEngineChange();

@@ -58,6 +58,7 @@ final class EngineContainers {
   final ChosenNames names;
   final FoundMounts mounts;
   final UsedSources sources;
+  private final BindDirectories directories;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -78,6 +79,7 @@ final class EngineContainers {
       BridgeSteps bridges,
       UsedSources sources) {
     this.sources = sources;
+    this.directories = new BindDirectories(engine);
     this.bridges = bridges;
     this.permissions = permissions;
     this.swarm = swarm;
@@ -158,7 +160,7 @@ final class EngineContainers {
     }
     coverBridges(container);
     swarm.checkVolumes(container, calls);
-    sources.requirePresent(task);
+    prepareSources(task);
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
     for (int i = 1; i < joined.size(); i++) {
@@ -168,6 +170,12 @@ final class EngineContainers {
               Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
     }
     return id;
+  }
+
+  /** Call it before a task's container is created or started again. */
+  void prepareSources(DesiredTask task) throws IOException {
+    sources.requirePresent(task);
+    directories.createMissing(Objects.requireNonNull(task.container()).mounts());
   }
 
   /** Restores what a task's stopped container needs of this node, as after a reboot. */

@@ -16,8 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * vanished was pruned, or is on a disk that is not mounted, and a database would take the new one
  * for its first start. Other tasks that mount it are refused too, since they would hide the loss.
  *
- * <p>A file has an entry for each slot, with the sources of its last task on this node. It has only
+ * <p>A file has an entry for each slot, with the sources of its tasks on this node. It has only
  * their digests, because mounts are not stored in plaintext. All methods block, and are
  * thread-safe.
  */
@@ -35,6 +37,10 @@ final class UsedSources {
   /** A system's cleaners empty these. */
   private static final List<String> TEMPORARY = List.of("/tmp", "/var/tmp");
 
+  /** How many sources of a slot's earlier specs are kept. */
+  private static final int EARLIER_SOURCES = 32;
+
+  /** {@code sources}: the most recently used first. */
   private record Entry(HeldSlots.Slot slot, List<String> sources) {}
 
   private record Stored(List<Entry> entries) {}
@@ -70,29 +76,34 @@ final class UsedSources {
         sources.add(digest(mount));
       }
     }
-    replace(new Entry(writer.slot(), sources));
+    add(writer.slot(), sources);
     return true;
   }
 
-  private synchronized void replace(Entry entry) throws IOException {
+  private synchronized void add(HeldSlots.Slot slot, List<String> sources) throws IOException {
     List<Entry> before = read();
-    List<Entry> after = new ArrayList<>(before);
-    after.removeIf(
-        old ->
-            old.slot.serviceId().equals(entry.slot.serviceId())
-                && old.slot.number() == entry.slot.number());
-    if (before.contains(entry) || (entry.sources.isEmpty() && after.size() == before.size())) {
-      return;
+    List<Entry> after = new ArrayList<>();
+    Set<String> all = new LinkedHashSet<>(sources);
+    for (Entry old : before) {
+      if (slots.nameIfHere(old.slot) == null) {
+        continue;
+      }
+      if (old.slot.serviceId().equals(slot.serviceId()) && old.slot.number() == slot.number()) {
+        all.addAll(old.sources); // a rollback may mount them again
+      } else {
+        after.add(old);
+      }
     }
-    after.removeIf(old -> slots.nameIfHere(old.slot) == null);
-    if (!entry.sources.isEmpty()) {
-      after.add(entry);
+    if (!all.isEmpty()) {
+      after.add(new Entry(slot, all.stream().limit(sources.size() + EARLIER_SOURCES).toList()));
     }
-    DurableFiles.write(file, Json.bytes(new Stored(after)));
+    if (!Set.copyOf(after).equals(Set.copyOf(before))) {
+      DurableFiles.write(file, Json.bytes(new Stored(after)));
+    }
   }
 
   /**
-   * Call it before the task's container is created or started again.
+   * Checks the sources that the start of the task's container would create.
    *
    * @throws RefusedException if a source that a slot has written to no longer exists
    */
@@ -103,11 +114,12 @@ final class UsedSources {
         boolean bind = SocketPaths.isBind(mount);
         throw new RefusedException(
             409,
-            "the %s %s with the data of %s no longer exists on this node: mount its disk, or restore it while the service is stopped; to start without that data, run `%s %2$s` there"
+            "the %s %s with the data of %s no longer exists on this node: mount its disk%s, or restore it while the service is stopped; to start without that data, run `%s %2$s` there"
                 .formatted(
                     bind ? "directory" : "volume",
                     mount.source(),
                     owner,
+                    bind ? "" : " and restart Docker",
                     bind ? "mkdir -p" : "docker volume create"));
       }
     }
@@ -139,9 +151,7 @@ final class UsedSources {
     if (!SocketPaths.isBind(mount)) {
       return SourceKind.of(mount) == SourceKind.VOLUME;
     }
-    Containers.BindOptions options = mount.bindOptions();
-    return options != null
-        && Boolean.TRUE.equals(options.createMountpoint())
+    return BindDirectories.isCreated(mount)
         && TEMPORARY.stream().noneMatch(Path.of(String.valueOf(mount.source()))::startsWith);
   }
 

@@ -135,7 +135,7 @@ class EngineContainersTest {
         assertThrows(RefusedException.class, () -> sources.requirePresent(task(mountOf("rows"))));
 
     assertEquals(
-        "the volume rows with the data of s1.1 of 2027-01-01T00:00:00Z no longer exists on this node: mount its disk, or restore it while the service is stopped; to start without that data, run `docker volume create rows` there",
+        "the volume rows with the data of s1.1 of 2027-01-01T00:00:00Z no longer exists on this node: mount its disk and restart Docker, or restore it while the service is stopped; to start without that data, run `docker volume create rows` there",
         refusal.getMessage());
   }
 
