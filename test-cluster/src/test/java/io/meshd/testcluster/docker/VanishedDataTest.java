@@ -15,18 +15,22 @@ import org.junit.jupiter.api.TestInstance;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class VanishedDataTest {
-  private static final String CREATE =
-      """
-      meshctl service create -q --name %s --no-resolve-image --init --restart-delay 1s \\
-        --constraint node.hostname==n2 --mount src=%s,dst=/data \\
-        busybox sh -c 'echo run >>/data/runs; exec sleep 100000'
-      """;
-
   private final Cluster cluster = Cluster.up(VanishedDataTest.class, "--docker", "--nodes", "2");
 
   @AfterAll
   void down() {
     cluster.close();
+  }
+
+  private void create(String name, String volume) {
+    cluster.sh(
+        "n1",
+        """
+        meshctl service create -q --name %s --no-resolve-image --init --restart-delay 1s \\
+          --constraint node.hostname==n2 --mount src=%s,dst=/data \\
+          busybox sh -c 'echo run >>/data/runs; exec sleep 100000'
+        """
+            .formatted(name, volume));
   }
 
   private void awaitSays(String script, int exitCode, String... texts) {
@@ -46,8 +50,9 @@ final class VanishedDataTest {
   }
 
   private void removeVolume(String name) {
-    String script = "docker ps -aq -f volume=%1$s | xargs -r docker rm; docker volume rm %1$s";
-    await().untilAsserted(() -> cluster.sh("n2", script.formatted(name)));
+    String script =
+        "docker ps -aq -f volume=%1$s | xargs -r docker rm; docker volume rm %1$s".formatted(name);
+    await().untilAsserted(() -> cluster.sh("n2", script));
   }
 
   private void restartWorker(String change) {
@@ -61,7 +66,7 @@ final class VanishedDataTest {
 
   @Test
   void databaseAndItsBackupWaitForTheDiskWithTheVolumes() {
-    cluster.sh("n1", CREATE.formatted("db", "rows"));
+    create("db", "rows");
 
     restartWorker("mv volumes disk");
 
@@ -80,7 +85,8 @@ final class VanishedDataTest {
 
   @Test
   void serviceStartsAfreshWithANewVolumeOrAsANewService() {
-    cluster.sh("n1", CREATE.formatted("fresh", "notes") + "meshctl service scale fresh=0");
+    create("fresh", "notes");
+    cluster.sh("n1", "meshctl service scale fresh=0");
     removeVolume("notes");
     cluster.sh("n1", "meshctl service scale -d fresh=1");
     awaitSays("meshctl service ps --no-trunc fresh", 0, "no longer exists");
@@ -96,7 +102,7 @@ final class VanishedDataTest {
 
     cluster.sh("n1", "meshctl service rm fresh");
     removeVolume("notes");
-    cluster.sh("n1", CREATE.formatted("fresh", "notes"));
+    create("fresh", "notes");
     awaitRuns("fresh", 1);
     cluster.sh("n1", "meshctl service rm fresh");
   }
