@@ -51,7 +51,10 @@ final class LogCompactor implements AutoCloseable {
   // All guarded by this.
   private boolean running;
   private boolean closed;
+
+  /** Null once it has written, because an ended thread keeps its task, and so the old state. */
   private @Nullable Thread writer;
+
   private SealedSnapshots.@Nullable Draft written;
   private long pausedUntil = System.nanoTime();
   private long retryAt = pausedUntil;
@@ -131,11 +134,13 @@ final class LogCompactor implements AutoCloseable {
 
   private synchronized void wrote(SealedSnapshots.Draft draft, long nanos) {
     LOG.debug("wrote a snapshot of {} bytes in {} ms", draft.file().length(), nanos / 1_000_000);
+    writer = null;
     written = draft;
     pausedUntil = System.nanoTime() + PAUSE_FACTOR * nanos;
   }
 
   private synchronized void failed(Throwable e) {
+    writer = null;
     running = false;
     retryAt = System.nanoTime() + RETRY.toNanos();
     if (!closed) {

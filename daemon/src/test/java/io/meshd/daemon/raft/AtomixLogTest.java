@@ -289,6 +289,28 @@ final class AtomixLogTest {
   }
 
   @Test
+  void capturedStateIsFreedOnceItsSnapshotIsWritten() throws Exception {
+    try (AtomixLog log = open(CompactedLog.settings(directory), machine)) {
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .pollInterval(Duration.ofMillis(1))
+          .until(
+              () -> {
+                var _ = propose(log, "-".repeat(1000));
+                return !Files.exists(directory.resolve("meshd-1.log"));
+              });
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(
+              () -> {
+                System.gc();
+                return machine.lastImageIsFreed();
+              });
+    }
+  }
+
+  @Test
   void machineExceptionFailsOneEntryOnly() throws Exception {
     ReplicatedLog.Machine moody =
         new ReplicatedLog.Machine() {

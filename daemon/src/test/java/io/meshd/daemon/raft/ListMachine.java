@@ -2,6 +2,7 @@ package io.meshd.daemon.raft;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.List;
 /** Stores every entry as text, and answers with their number. */
 final class ListMachine implements ReplicatedLog.Machine {
   private final List<String> entries = new ArrayList<>();
+  private WeakReference<byte[]> lastImage = new WeakReference<>(null);
 
   @Override
   public synchronized byte[] apply(byte[] entry) {
@@ -19,6 +21,7 @@ final class ListMachine implements ReplicatedLog.Machine {
   @Override
   public synchronized ReplicatedLog.Image image() {
     byte[] state = String.join("\n", entries).getBytes(StandardCharsets.UTF_8);
+    lastImage = new WeakReference<>(state);
     return out -> out.write(state);
   }
 
@@ -29,6 +32,10 @@ final class ListMachine implements ReplicatedLog.Machine {
     if (snapshot.length > 0) {
       entries.addAll(List.of(new String(snapshot, StandardCharsets.UTF_8).split("\n", -1)));
     }
+  }
+
+  synchronized boolean lastImageIsFreed() {
+    return lastImage.refersTo(null);
   }
 
   synchronized List<String> entries() {
