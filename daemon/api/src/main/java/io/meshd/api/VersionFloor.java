@@ -10,10 +10,10 @@ package io.meshd.api;
  * to allow for such nodes.
  */
 public final class VersionFloor {
-  public static final String RELEASE = "0.8";
+  public static final String RELEASE = "0.9";
 
   /** The log format of {@link #RELEASE}, by which nodes are compared. */
-  public static final int FORMAT = 16;
+  public static final int FORMAT = 17;
 
   private VersionFloor() {}
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.observe.doctor.access.SocketFindings;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.NodeRecord;
@@ -139,7 +140,7 @@ class AllowToTest extends MeshctlOnSimulation {
     givenEngine28(2);
     describeNode(2, "meshd.log-format", "14");
     run(CREATE + "none --network net image").assertFails("too old on host2");
-    describeNode(2, "meshd.log-format", "16");
+    describeNode(2, "meshd.log-format", "" + VersionFloor.FORMAT);
     givenService("web", "--network net --label " + LIST + "none", "v1");
 
     describeNode(2, "meshd.log-format", "14");

@@ -271,14 +271,6 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
-  void projectNeedsThisVersionOnTheManagersAndItsNode() {
-    describeNode(2, "meshd.log-format", "16");
-    compose("web: {}").orFail();
-    meshctl("node update --label-add meshd.compose.project.s=data host2");
-    assertUnchangedAfter(() -> compose("web: {}").assertFails("upgrade meshd on host2"));
-  }
-
-  @Test
   void oldProjectRunsOnButNeedsItsConversionForADeploy() {
     givenOldProject("{db: {container_name: base}, web: {command: [v1]}}");
     assertUnchangedAfter(
@@ -405,7 +397,7 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   @Test
   void anyNodeBelowTheVersionFloorStopsADeploy() {
     givenImages();
-    describeNode(3, "meshd.log-format", "15");
+    describeNode(3, "meshd.log-format", "16");
 
     assertUnchangedAfter(() -> compose("web: {scale: 3}").assertFails("upgrade meshd on host3"));
   }

@@ -187,12 +187,19 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     assertTrue(findings().contains("service db is held"), findings());
   }
 
+  /** A node of 0.8 gets no new tasks, so host2 becomes one while they start. */
   @Test
   void directoryKeepsTheEarlierRulesUntilItsNodeReportsIt() {
+    String create = "service create -d --no-resolve-image --constraint node.hostname==host2 ";
+    meshctl(create + "--name db " + DIRECTORY + " image start=10s");
+    meshctl(create + "--name volume " + VOLUME + " image start=10s");
+    pass(1);
     describeNode(2, "meshd.log-format", "16");
-    givenDatabase(DIRECTORY);
-    givenService("volume", VOLUME + " --constraint node.hostname==host2", "");
-    change("volume", "--constraint-rm node.hostname==host2");
+    pass(60);
+    for (String service : List.of("db", "volume")) {
+      change(service, "--constraint-rm node.hostname==host2");
+      assertEquals(HOME, spread(service));
+    }
     describeNode(2, "meshd.log-format", "17");
     pass(5);
     loseNode(2);

@@ -3,6 +3,7 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.VersionFloor;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.format.Command;
@@ -119,7 +120,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
     sourceHasVolume = false;
     assertRefused("db host3", "volume rows does not exist on host2");
     describeNode(3, "meshd.log-format", "16");
-    assertRefused("db host3", "meshd on host3 is too old");
+    assertRefused("db host3", "meshd older than " + VersionFloor.RELEASE);
   }
 
   @Test

@@ -37,7 +37,7 @@ class ComposeUpgradeTest {
       tag(project, 1);
 
       assertSays(project.deploy("n1", ""), 1, "upgrade meshd on n1");
-      nodes.upgrade("n1");
+      nodes.upgrade("n1", "n2");
       await().untilAsserted(() -> project.deploy("n1", "--dry-run").orFail());
       project.sh(released);
       project.sh("meshctl stack deploy --compose shop db");
@@ -60,32 +60,9 @@ class ComposeUpgradeTest {
 
       project.sh(released);
       assertEquals(seen.replace(" 2 ", " 3 "), project.sh(SEE));
-      assertOlderWorkerWorksBesideNewTasks(project);
     } finally {
       nodes.close();
     }
-  }
-
-  /** n2 still runs 0.8, and its state has a task between two runs and a one-off task. */
-  private static void assertOlderWorkerWorksBesideNewTasks(ProjectDirectory project) {
-    project.sh("docker stop base");
-    await().until(() -> project.sh("meshctl service ps shop_db"), ps -> ps.contains("stopped by"));
-    project.sh(
-        """
-        meshctl network create -d overlay net
-        %1$s --name client --replicas 0 busybox
-        %1$s --name web --constraint node.hostname==n2 --label io.meshd.allow-from=client \
-          busybox sh -c 'echo rows >/index.html; exec httpd -f'
-        """
-            .formatted(
-                "meshctl service create -q --no-resolve-image --network net --stop-signal KILL"));
-
-    assertSays(
-        project.run("n1", "meshctl service run web true"), 1, "n2", "meshd is too old there");
-    assertEquals(
-        "rows",
-        project.sh(
-            "meshctl service run client timeout 60 sh -c 'until wget -qO- web; do sleep 0.2; done'"));
   }
 
   private static void tag(ProjectDirectory project, int version) {

@@ -15,7 +15,7 @@ final class VolumeUpgradeTest {
       " service create -q --name db --no-resolve-image --init --mount src=rows,dst=/data busybox sh -c 'touch /data/row; exec sleep 100000'";
 
   @Test
-  void databaseOfThePreviousReleaseDoesNotStartWithoutItsVolume() throws Exception {
+  void databaseOfEighthReleaseDoesNotStartWithoutItsVolume() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.8", 1, 0, true)) {
       Cluster cluster = nodes.cluster();
       await().untilAsserted(() -> cluster.engine("n1", "info").orFail());

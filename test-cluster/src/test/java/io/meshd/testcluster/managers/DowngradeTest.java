@@ -39,22 +39,7 @@ class DowngradeTest {
       assertAllReachEachOther(cluster, List.of(tasks.getLast(), services.awaitTask("later")));
       assertEquals(List.of(tasks.getLast()), services.all("back"));
       assertEquals(process, process(cluster, tasks.getLast()));
-      assertRefusesMoveToWorker(cluster);
     }
-  }
-
-  /** Releases after 0.8 can copy volumes. */
-  private static void assertRefusesMoveToWorker(Cluster cluster) {
-    cluster.sh(
-        "n1",
-        """
-        meshctl service create -d --no-resolve-image --name store --replicas 0 \
-          --mount src=rows,dst=/rows busybox && meshctl service move --no-copy store n1
-        """);
-    await()
-        .until(
-            () -> cluster.meshctl("n1", "service", "move", "store", "n2").err(),
-            error -> error.contains("meshd on n2 is too old to copy volumes"));
   }
 
   private static String workersVersion(Cluster cluster) {

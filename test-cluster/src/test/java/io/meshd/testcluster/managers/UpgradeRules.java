@@ -67,7 +67,7 @@ final class UpgradeRules {
     await().untilAsserted(() -> cluster.sh("client", "curl -fsS -m 5 http://" + FLOATING));
   }
 
-  /** The upgrade has left the source of a port, and the next update changes it in place. */
+  /** An upgrade from 0.8 leaves the source of a port, and the next update changes it in place. */
   void assertUpdateChangesClientAddress(OpenConnections connections) {
     Task task = services.awaitTask("echo");
     String advice = "meshctl service update echo";
@@ -80,7 +80,7 @@ final class UpgradeRules {
         update.ok() && update.err().contains("from the ingress network (10.0.0.0/24)"),
         update.err());
     await().until(() -> cluster.meshctl(trace).contains("sees the node's address 10.0.0."));
-    connections.open("n3", ECHO_PORT, 2);
+    connections.open("n1", ECHO_PORT, 2);
     assertEquals(task, services.awaitTask("echo"));
   }
 

@@ -78,7 +78,7 @@ class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3", "0.4", "0.5", "0.6", "0.7"})
+  @ValueSource(strings = {"0.3", "0.4", "0.5", "0.6", "0.7", "0.8"})
   @LongTier
   void opensDataOfLaterReleaseAndKeepsItsRules(String release) throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), release, 1, 1, true)) {
@@ -125,21 +125,34 @@ class UpgradeTest {
   }
 
   @Test
-  void nodeBelowTheVersionFloorBlocksTheNewFormatAndCannotJoinAgain() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.7", 1, 1, false)) {
+  void volumeWaitOfEighthReleaseLosesItsLimitAndItsPortsChangeAtAnUpdate() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.8", 1, 1, false)) {
+      UpgradeWorkload workload = new UpgradeWorkload(nodes);
+      UpgradeRules rules = new UpgradeRules(nodes, workload);
+      workload.record();
+
+      nodes.upgrade("n1", "n2");
+
+      workload.assertUnchanged();
+      workload.assertVolumeWaitHasNoLimit();
+      OpenConnections connections = new OpenConnections(nodes.cluster());
+      connections.open("n2", UpgradeRules.ECHO_PORT, 4);
+      rules.assertUpdateChangesClientAddress(connections);
+      connections.assertNoneBroke();
+    }
+  }
+
+  @Test
+  void nodeBelowTheVersionFloorKeepsItsTaskAndCannotJoinAgain() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.8", 1, 1, false)) {
       Cluster cluster = nodes.cluster();
       ServiceCommands services = new ServiceCommands(cluster);
       services.startIdle("old", "--constraint", "node.hostname==n2");
       Task task = services.awaitTask("old");
-      String[] newFeature = {"swarm", "update", "--volume-wait", "unlimited"};
 
       nodes.upgrade("n1");
 
       String tooOld = "is older than " + VersionFloor.RELEASE;
-      await()
-          .until(
-              () -> cluster.meshctl("n1", newFeature).err(),
-              error -> error.contains("n2 " + tooOld));
       await()
           .until(
               () -> cluster.meshctl("n1", "doctor").out().lines().toList(),
@@ -149,7 +162,6 @@ class UpgradeTest {
 
       nodes.released("n2", "swarm", "leave");
       cluster.sh("n1", "meshctl node rm --force n2");
-      cluster.meshctl("n1", newFeature).orFail();
 
       String token = cluster.sh("n1", "meshctl swarm join-token -q worker").strip();
       String join =
@@ -157,7 +169,7 @@ class UpgradeTest {
               .formatted(
                   nodes.releasedCommand(), Cluster.address("n2"), token, Cluster.address("n1"));
       String error = cluster.run("n2", "sh", "-c", join).err();
-      assertTrue(error.matches("(?s).*meshd 0[.]7\\S* on n2 is too old to join.*"), error);
+      assertTrue(error.matches("(?s).*meshd 0[.]8\\S* on n2 is too old to join.*"), error);
       assertTrue(error.contains("install the package of meshd " + Version.TEXT), error);
       assertEquals("n1", cluster.sh("n1", "meshctl node ls --format {{.Hostname}}").strip());
     }
@@ -208,7 +220,6 @@ class UpgradeTest {
 
         nodes.upgrade("n4");
         assertMixWorks(nodes, workload, rules, "all-new");
-        rules.assertUpdateChangesClientAddress(connections);
       } finally {
         Files.createFile(stopFile);
       }
@@ -218,7 +229,6 @@ class UpgradeTest {
       assertTrue(result.endsWith(" requests, 0 failed"), result);
       connections.assertNoneBroke();
       assertReleasedMetricsExist(nodes);
-      workload.assertVolumeWaitHasNoLimit();
       workload.assertReleasedMeshctlWorks();
     }
   }

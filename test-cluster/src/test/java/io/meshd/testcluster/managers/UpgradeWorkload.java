@@ -170,7 +170,8 @@ final class UpgradeWorkload {
   }
 
   void assertVolumeWaitHasNoLimit() {
-    assertEquals("", ask("n1", "/swarm").at("/Spec/VolumeWait").asText());
+    await()
+        .untilAsserted(() -> assertEquals("", ask("n1", "/swarm").at("/Spec/VolumeWait").asText()));
   }
 
   private JsonNode ask(String node, String path) {

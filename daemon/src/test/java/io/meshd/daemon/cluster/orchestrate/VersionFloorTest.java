@@ -21,6 +21,9 @@ class VersionFloorTest {
   private static final Map<String, String> PREVIOUS = format(VersionFloor.FORMAT);
   private static final Map<String, String> TOO_OLD = format(VersionFloor.FORMAT - 1);
 
+  /** Not {@link CommandFormat#CURRENT}, which equals the floor until a new format is added. */
+  private static final int NEXT_FORMAT = VersionFloor.FORMAT + 1;
+
   private static Map<String, String> format(int format) {
     return Map.of("meshd.log-format", Integer.toString(format));
   }
@@ -41,11 +44,11 @@ class VersionFloorTest {
     TestCluster cluster = TestCluster.of(0);
     cluster.node(1, PREVIOUS);
     cluster.node(2, TOO_OLD);
-    cluster.describe("n1", CommandFormat.labels());
+    cluster.describe("n1", format(NEXT_FORMAT));
     cluster.done(TestCluster.createService("s", TestCluster.spec("web", 1)));
 
     assertEquals(VersionFloor.FORMAT, CommandFormat.agreed(cluster.state()));
-    String refusal = CommandFormat.tooNew(CommandFormat.CURRENT, cluster.state()).message();
+    String refusal = CommandFormat.tooNew(NEXT_FORMAT, cluster.state()).message();
     assertTrue(refusal.contains("host2 is older than " + VersionFloor.RELEASE), refusal);
 
     if (removed) {
@@ -53,7 +56,7 @@ class VersionFloorTest {
     } else {
       cluster.describe("n2", PREVIOUS);
     }
-    assertEquals(CommandFormat.CURRENT, CommandFormat.agreed(cluster.state()));
+    assertEquals(NEXT_FORMAT, CommandFormat.agreed(cluster.state()));
   }
 
   @Test

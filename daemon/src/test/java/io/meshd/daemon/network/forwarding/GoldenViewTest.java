@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoldenViewTest {
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.4", "0.6", "0.7", "0.8"})
+  @ValueSource(strings = {"0.4", "0.6", "0.7", "0.8", "0.9"})
   void releasedViewGivesForwardingTables(String release) throws IOException {
     Path file = Path.of("src/test/resources/released/records-" + release + "/view");
     StoredView view = StoredView.decode(Files.readAllBytes(file));

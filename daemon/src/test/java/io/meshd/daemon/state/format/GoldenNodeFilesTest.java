@@ -35,6 +35,9 @@ class GoldenNodeFilesTest {
     "records-0.6/handover-1.json, network.ingress.Handover",
     "records-0.7/task.json, tasks.runtime.StoredTask",
     "records-0.8/task.json, tasks.runtime.StoredTask",
+    "records-0.9/handover-1.json, network.ingress.Handover",
+    "records-0.9/task.json, tasks.runtime.StoredTask",
+    "records-0.9/used-sources, tasks.container.UsedSources$Stored",
   })
   void readsEveryField(String file, String type) throws Exception {
     byte[] released = Files.readAllBytes(FILES.resolve(file));
