@@ -190,7 +190,7 @@ class PackageArrowsTest {
                           tasks.engine tasks.reconcile
       tasks.process:      tasks.egress host.disk host.firewall host.link host.linux host.socket tasks.runtime
       tasks.reconcile:    tasks.egress host host.disk host.firewall host.link host.linux network.forwarding
-                          network.peers state state.format state.template state.view state.volume
+                          host.socket network.peers state state.format state.template state.view state.volume
                           tasks.runtime
       tasks.runtime:      host.disk host.linux host.socket
       """;

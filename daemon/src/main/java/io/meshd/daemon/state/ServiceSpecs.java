@@ -245,6 +245,18 @@ public final class ServiceSpecs {
         || (added != null && added.stream().anyMatch(c -> c.matches("(?i)(CAP_)?(NET_ADMIN|ALL)")));
   }
 
+  /** As {@link #managesItsNetwork}, and also for a process that runs as root. */
+  public static boolean canManageItsNetwork(Services.TaskSpec task) {
+    return Services.TaskSpec.PROCESS.equals(task.runtime())
+        ? isRoot(task.containerSpec().user())
+        : managesItsNetwork(task);
+  }
+
+  /** Whether a spec's {@code USER[:GROUP]} names root. */
+  public static boolean isRoot(@Nullable String user) {
+    return user == null || user.matches("(root|0*)(:.*)?");
+  }
+
   /** Whether a port refuses external clients whose address it cannot preserve. */
   public static boolean preservesStrictly(Services.PortConfig port) {
     return "preserve-strict".equals(port.clientAddress());

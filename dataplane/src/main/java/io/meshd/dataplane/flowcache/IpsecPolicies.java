@@ -63,7 +63,7 @@ final class IpsecPolicies {
 
   /** Calls the listener when a policy is added, changed or removed. */
   static NetlinkWatch watch(Path host, Runnable listener) throws IOException {
-    return NetlinkWatch.start(host, NetlinkSocket.XFRM, POLICY_GROUP, listener);
+    return NetlinkWatch.start(host, NetlinkSocket.XFRM, listener, POLICY_GROUP);
   }
 
   private static boolean covers(

@@ -380,7 +380,7 @@ class ClientAddressTest {
   private String replyRules(Task task) {
     return cluster.sh(
         task.node(),
-        "nsenter --net=/run/meshd/netns/" + task.id() + " ip rule show | grep 505 || true");
+        "nsenter --net=/run/meshd/netns/" + task.id() + " ip rule show | grep 47891 || true");
   }
 
   /** Returns a counter of the node for port 8080. */

@@ -28,12 +28,6 @@ public final class HostSubnets {
   /** The Docker Engine's own bridge. */
   private static final String DOCKER = "docker0";
 
-  /**
-   * Prefix length up to which a route counts as a default route. VPNs that take all traffic add two
-   * halves, such as 0.0.0.0/1 and 128.0.0.0/1, and keep the host's own default route.
-   */
-  private static final int DEFAULT_ROUTE = 1;
-
   /** IPv4-mapped addresses (RFC 4291 section 2.5.5.2), which routes of some systems block. */
   private static final String MAPPED = "::ffff:";
 
@@ -122,18 +116,15 @@ public final class HostSubnets {
   public static List<String> uplinks(@Nullable Path netns) throws IOException {
     List<String> devices = new ArrayList<>();
     for (int family : new int[] {Libc.AF_INET, Libc.AF_INET6}) {
-      read(family, netns, HostSubnets::isDefault).forEach(route -> devices.add(route.device()));
+      read(family, netns, RouteMessages.Found::isDefault)
+          .forEach(route -> devices.add(route.device()));
     }
     return devices;
   }
 
-  private static boolean isDefault(RouteMessages.Found route) {
-    return route.destination().length() <= DEFAULT_ROUTE;
-  }
-
   private static List<Route> ofFamily(
       int family, @Nullable Path netns, Predicate<RouteMessages.Found> which) throws IOException {
-    return read(family, netns, which.and(route -> !isDefault(route)));
+    return read(family, netns, which.and(route -> !route.isDefault()));
   }
 
   private static List<Route> read(

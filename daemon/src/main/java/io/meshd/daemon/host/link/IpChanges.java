@@ -139,17 +139,29 @@ public final class IpChanges {
         socket -> new AddressMessages(socket).neighbour(device, IpPrefix.parse(address), mac));
   }
 
+  IpChanges deleteNeighbour(String device, String address) {
+    return add(
+        "neighbour delete %s dev %s".formatted(address, device),
+        GONE,
+        socket -> new AddressMessages(socket).deleteNeighbour(device, IpPrefix.parse(address)));
+  }
+
   /** Adds a route, or replaces the one to the same destination. */
   public IpChanges route(IpRoute route) {
     return add("route replace " + route, NONE, socket -> new RouteMessages(socket).replace(route));
   }
 
   /** Removes a route, if it exists. */
-  IpChanges deleteRoute(IpPrefix to, int table) {
+  IpChanges deleteRoute(RouteMessages.Found route) {
     return add(
-        "route delete " + to + " table " + table,
+        "route delete " + route.destination() + " table " + route.table(),
         GONE,
-        socket -> new RouteMessages(socket).delete(to, table));
+        socket -> new RouteMessages(socket).delete(route));
+  }
+
+  /** Adds a rule after the others of its priority, even if an equal one exists. */
+  IpChanges appendRule(IpRule rule) {
+    return add("rule add " + rule, NONE, socket -> new RouteMessages(socket).append(rule));
   }
 
   /** Adds a rule, unless it exists. */

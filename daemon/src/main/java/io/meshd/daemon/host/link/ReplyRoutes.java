@@ -1,50 +1,65 @@
 package io.meshd.daemon.host.link;
 
+import static io.meshd.daemon.host.link.TaskRouting.CLIENTS;
+import static io.meshd.daemon.host.link.TaskRouting.CLIENTS_WITHOUT_EXCEPTIONS;
+import static io.meshd.daemon.host.link.TaskRouting.NODES;
+
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.dataplane.sys.netlink.AddressOption;
 import io.meshd.dataplane.sys.netlink.IpPrefix;
 import io.meshd.dataplane.sys.netlink.IpRoute;
 import io.meshd.dataplane.sys.netlink.IpRule;
-import io.meshd.dataplane.sys.netlink.NetlinkSocket;
-import io.meshd.dataplane.sys.netlink.RouteMessages;
+import io.meshd.dataplane.sys.netlink.Link;
+import io.meshd.dataplane.sys.netlink.RouteMessages.Found;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes that send a task's replies to clients back over the overlay. A published port that keeps
- * the client's address needs them: by its default route the task would answer past the gateway.
- * Made of a routing table with two routes, and of rules with three priorities (ip-rule(8)):
+ * The routes and rules (ip-rule(8)) that send a task's replies on published ports back over its
+ * overlay. Without them, replies would follow the task's default route.
  *
- * <ul>
- *   <li>TCP: packets from the task's address and the target port.
- *   <li>UDP: packets from the task's address, with any port, because later fragments have no port,
- *       and because the kernel looks up the reverse path too when it filters by it. A reply from an
- *       unbound socket has no source address yet: it is given the task's, unless a more specific
- *       route exists.
- *   <li>ICMP: packets from the task's address, which carry errors about what clients sent.
- * </ul>
+ * <p><b>Replies to the nodes</b> have a route for each node's address. In an ordinary task, rules
+ * apply these routes only to packets from its overlay address or from a published UDP port, so it
+ * still reaches a LAN host with such an address. A task that can change its routing has them in the
+ * table {@code local} instead, which comes before all its rules and also serves its NAT. An address
+ * that such a task needs for itself, as its resolver or by a route of its own, keeps the rules.
  *
- * The table also has the overlay's subnets on the link, so that neighbours and nodes are reached
- * directly.
+ * <p><b>Replies to clients</b> whose address is preserved have a table with a default route. Rules
+ * choose it for TCP from a published port, for UDP and ICMP from the overlay address, and for the
+ * packets that {@code host.firewall.ReplyMarks} recognizes. The rule for UDP names no port, because
+ * the kernel has none when it records a path MTU or checks the reverse path of a fragment. So that
+ * table exempts the destinations that the task routes itself, and certain replies have a second
+ * table without those exceptions.
  *
- * @param device the interface on the overlay
- * @param routes one for IPv4, and one for IPv6 if the overlay has it
- * @param ports those that keep the client's address; without any there are no rules
+ * <p>The rules come directly before the task's own, and must be applied again when those change.
+ *
+ * @param ipv6 null if the overlay has no IPv6
+ * @param nodes the addresses and blocks from which nodes connect; empty if they do not
+ * @param nodePorts the UDP target ports to which they connect from there
+ * @param clientPorts the ports that preserve the client's address
+ * @param managesNetwork whether the task can change its routes and firewall
  */
-public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
-  private static final int TABLE = 50;
-  private static final int FROM_ADDRESS = 5050;
-  private static final int SPECIFIC_ROUTE = 5051;
-  private static final int WITHOUT_ADDRESS = 5052;
+public record ReplyRoutes(
+    Overlay ipv4,
+    @Nullable Overlay ipv6,
+    List<String> nodes,
+    Set<Integer> nodePorts,
+    Set<Port> clientPorts,
+    boolean managesNetwork) {
+  /** The firewall mark of replies that pass through the task's NAT. */
+  public static final int TRANSLATED_MARK = 4789;
 
-  /**
-   * Unlike ::/0, these match only packets that have a source address. They keep the replies from a
-   * task's egress address, as to the clients of a host-mode port, off the overlay.
-   */
-  private static final List<String> ALL_IPV6_SOURCES = List.of("::/1", "8000::/1");
+  /** The firewall mark of UDP datagrams to a client of a published port. */
+  public static final int REPLY_MARK = 4790;
+
+  /** Bounds the work for a task that is a router. */
+  private static final int MOST_EXCEPTIONS = 1000;
 
   // Numbers of IP protocols.
   private static final int ICMP = 1;
@@ -53,22 +68,24 @@ public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
   private static final int ICMP_IPV6 = 58;
 
   /**
-   * The route of one address family.
+   * The task's overlay in one address family.
    *
-   * @param address the task's on the overlay
-   * @param subnets the overlay's
+   * @param address the task's
    * @param gateway of the subnet that has the address
    * @param gatewayMac set where the gateway answers no neighbour discovery, as over IPv6; else null
    */
-  public record Route(
+  public record Overlay(
       String address, List<String> subnets, String gateway, @Nullable String gatewayMac) {
-    private boolean ipv6() {
+    public boolean isIpv6() {
       return address.indexOf(':') >= 0;
     }
 
-    /** Matches packets without a source address; over IPv6, where no rule can, all packets. */
-    private IpPrefix withoutSource() {
-      return IpPrefix.parse(ipv6() ? IpRoute.ANY_IPV6 : "0.0.0.0");
+    IpPrefix any() {
+      return IpPrefix.parse(isIpv6() ? IpRoute.ANY_IPV6 : IpRoute.ANY);
+    }
+
+    IpRoute viaGateway(String destination, Link link) {
+      return IpRoute.to(destination, link.name()).via(gateway).from(address);
     }
   }
 
@@ -78,64 +95,173 @@ public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
    */
   public record Port(String protocol, int number) {}
 
-  /** The same routes without ports, which removes the rules. */
-  public ReplyRoutes withoutPorts() {
-    return new ReplyRoutes(device, routes, Set.of());
+  /** Whether the task needs nothing. */
+  public boolean isEmpty() {
+    return nodes.isEmpty() && clientPorts.isEmpty();
   }
 
-  /** Adds missing rules and removes surplus ones; rules that stay are not touched. */
-  public void apply(Path netns) throws IOException {
-    IpChanges changes = new IpChanges();
-    for (Route route : routes) {
-      Set<IpRule> wanted = rules(route);
-      Set<IpRule> existing = existing(netns, route.ipv6());
-      if (!wanted.isEmpty()) {
-        if (route.gatewayMac() != null) {
-          changes.neighbour(device, route.gateway(), route.gatewayMac());
-        }
-        String any = route.ipv6() ? IpRoute.ANY_IPV6 : IpRoute.ANY;
-        for (String subnet : route.subnets()) {
-          changes.route(IpRoute.to(subnet, device).from(route.address()).in(TABLE));
-        }
-        changes.route(IpRoute.to(any, device).via(route.gateway()).from(route.address()).in(TABLE));
-      }
-      wanted.stream().filter(rule -> !existing.contains(rule)).forEach(changes::addRule);
-      existing.stream().filter(rule -> !wanted.contains(rule)).forEach(changes::deleteRule);
+  public ReplyRoutes withNodes(List<String> others) {
+    return new ReplyRoutes(ipv4, ipv6, others, nodePorts, clientPorts, managesNetwork);
+  }
+
+  /** The same task without ports, which removes everything. */
+  public ReplyRoutes withoutPorts() {
+    return new ReplyRoutes(ipv4, ipv6, List.of(), Set.of(), Set.of(), managesNetwork);
+  }
+
+  /** The preserving ports of a protocol, in ascending order. */
+  public List<Integer> clientPorts(String protocol) {
+    return clientPorts.stream()
+        .filter(port -> port.protocol().equals(protocol))
+        .map(Port::number)
+        .sorted()
+        .toList();
+  }
+
+  /** Those of {@link #nodes} that rules lead to. The others are in the table {@code local}. */
+  public List<String> nodesByRule(TaskRouting now, List<String> resolvers) {
+    return nodes.stream()
+        .filter(
+            node ->
+                !managesNetwork
+                    || resolvers.contains(node)
+                    || now.ownRoutesTo(node).findAny().isPresent())
+        .toList();
+  }
+
+  /**
+   * Adds what is missing and removes what is surplus. Waits for an interface that is down.
+   *
+   * @param now the namespace's IPv4 routing
+   * @param byRule the result of {@link #nodesByRule}
+   */
+  public void apply(Path netns, TaskRouting now, List<String> byRule) throws IOException {
+    Link link = now.overlay();
+    if (!isEmpty() && link == null) {
+      throw new IOException("no interface in %s has the address %s".formatted(netns, ipv4.address));
     }
+    if (!isEmpty() && link != null && !link.up()) {
+      return;
+    }
+    IpChanges changes = new IpChanges();
+    List<IpRoute> routes = new ArrayList<>();
+    List<IpRule> rules = new ArrayList<>();
+    if (link != null) {
+      for (String node : nodes) {
+        routes.add(
+            ipv4.viaGateway(node, link).in(byRule.contains(node) ? NODES : TaskRouting.LOCAL));
+      }
+      if (!byRule.isEmpty()) {
+        addNodeRules(now.frontPriority(), rules);
+      }
+      addForClients(ipv4, link, now, routes, rules);
+    }
+    now.replace(routes, rules, changes);
+    changes.apply(netns);
+    if (ipv6 != null) {
+      applyIpv6(netns, ipv6, link);
+    }
+  }
+
+  private void applyIpv6(Path netns, Overlay overlay, @Nullable Link link) throws IOException {
+    TaskRouting now = TaskRouting.read(netns, overlay.address);
+    IpChanges changes = new IpChanges();
+    List<IpRoute> routes = new ArrayList<>();
+    List<IpRule> rules = new ArrayList<>();
+    if (link != null && overlay.gatewayMac != null) {
+      if (!clientPorts.isEmpty()
+          && (now.overlay() != null || restoreAddress(netns, overlay, link))) {
+        changes.neighbour(link.name(), overlay.gateway, overlay.gatewayMac);
+        addForClients(overlay, link, now, routes, rules);
+      } else if (now.rules().stream().anyMatch(rule -> rule.table() == CLIENTS)) {
+        changes.deleteNeighbour(link.name(), overlay.gateway);
+      }
+    }
+    now.replace(routes, rules, changes);
     changes.apply(netns);
   }
 
-  private Set<IpRule> rules(Route route) {
-    IpPrefix address = IpPrefix.parse(route.address());
-    Set<IpRule> rules = new LinkedHashSet<>();
-    for (Port port : ports) {
-      int errors = route.ipv6() ? ICMP_IPV6 : ICMP;
-      rules.add(IpRule.forServer(FROM_ADDRESS, address, errors, 0, TABLE));
-      if (port.protocol().equals("tcp")) {
-        rules.add(IpRule.forServer(FROM_ADDRESS, address, TCP, port.number(), TABLE));
-      } else {
-        rules.add(IpRule.forServer(FROM_ADDRESS, address, UDP, 0, TABLE));
-        rules.add(
-            IpRule.forSpecificRoutes(SPECIFIC_ROUTE, route.withoutSource(), UDP, port.number()));
-        rules.add(
-            IpRule.forServer(WITHOUT_ADDRESS, route.withoutSource(), UDP, port.number(), TABLE));
-        for (String half : route.ipv6() ? ALL_IPV6_SOURCES : List.<String>of()) {
-          rules.add(
-              IpRule.forServer(
-                  SPECIFIC_ROUTE, IpPrefix.parse(half), UDP, port.number(), IpRule.MAIN));
-        }
-      }
+  /** An interface loses its IPv6 address when it goes down. False if the task has disabled IPv6. */
+  private static boolean restoreAddress(Path netns, Overlay overlay, Link link) throws IOException {
+    String address = overlay.address + "/" + IpPrefix.parse(overlay.subnets.getFirst()).length();
+    try {
+      new IpChanges()
+          .address(link.name(), address, AddressOption.NO_DUPLICATE_DETECTION)
+          .apply(netns);
+      return true;
+    } catch (LinuxException _) {
+      return false;
     }
-    return rules;
   }
 
-  /** The rules in the namespace that this class has made. */
-  private static Set<IpRule> existing(Path netns, boolean ipv6) throws IOException {
-    List<IpRule> all =
-        NetlinkSocket.call(
-            netns, "cannot read routing rules", socket -> new RouteMessages(socket).rules(ipv6));
-    return all.stream()
-        .filter(rule -> rule.priority() >= FROM_ADDRESS && rule.priority() <= WITHOUT_ADDRESS)
-        .collect(Collectors.toCollection(LinkedHashSet::new));
+  private void addNodeRules(int priority, List<IpRule> rules) {
+    rules.add(IpRule.forServer(priority, IpPrefix.parse(ipv4.address), 0, 0, NODES));
+    // An unbound socket has no source address yet.
+    IpPrefix unbound = IpPrefix.parse("0.0.0.0");
+    nodePorts.stream()
+        .sorted()
+        .forEach(port -> rules.add(IpRule.forServer(priority, unbound, UDP, port, NODES)));
+    if (managesNetwork) {
+      rules.add(IpRule.forMark(priority, ipv4.any(), TRANSLATED_MARK, NODES));
+    }
+  }
+
+  private void addForClients(
+      Overlay overlay, Link link, TaskRouting now, List<IpRoute> routes, List<IpRule> rules) {
+    if (clientPorts.isEmpty()) {
+      return;
+    }
+    List<String> exceptions = managesNetwork ? exceptions(overlay, link, now) : List.of();
+    int certain = exceptions.isEmpty() ? CLIENTS : CLIENTS_WITHOUT_EXCEPTIONS;
+    exceptions.forEach(prefix -> routes.add(IpRoute.except(prefix).in(CLIENTS)));
+    for (int table : List.of(CLIENTS, certain)) {
+      for (String subnet : overlay.subnets) {
+        routes.add(IpRoute.to(subnet, link.name()).from(overlay.address).in(table));
+      }
+      if (table == certain || !exceptions.contains(overlay.any().toString())) {
+        routes.add(overlay.viaGateway(overlay.any().toString(), link).in(table));
+      }
+    }
+    int priority = now.frontPriority();
+    IpPrefix from = IpPrefix.parse(overlay.address);
+    List<Integer> udp = clientPorts("udp");
+    clientPorts("tcp")
+        .forEach(port -> rules.add(IpRule.forServer(priority, from, TCP, port, certain)));
+    rules.add(IpRule.forServer(priority, from, overlay.isIpv6() ? ICMP_IPV6 : ICMP, 0, CLIENTS));
+    if (managesNetwork) {
+      rules.add(IpRule.forMark(priority, overlay.any(), TRANSLATED_MARK, CLIENTS));
+    }
+    if (!udp.isEmpty()) {
+      // IPv6 records a path MTU without a protocol.
+      rules.add(IpRule.forServer(priority, from, overlay.isIpv6() ? 0 : UDP, 0, CLIENTS));
+      Stream.of(CLIENTS, certain)
+          .distinct()
+          .forEach(table -> rules.add(IpRule.forMark(priority, overlay.any(), REPLY_MARK, table)));
+      // Without any route, as on an internal network, a reply would never get to its mark.
+      udp.forEach(
+          port -> rules.add(IpRule.forServer(TaskRouting.LAST, overlay.any(), UDP, port, CLIENTS)));
+    }
+  }
+
+  /**
+   * What the task routes over its overlay, or by specific routes into tunnels and bridges. Routes
+   * by a veth, such as its egress, are no use to packets from the overlay address.
+   */
+  private static List<String> exceptions(Overlay overlay, Link link, TaskRouting now) {
+    List<Integer> veths =
+        now.links().stream().filter(one -> one.kind().equals("veth")).map(Link::index).toList();
+    return now.ownRoutes()
+        .filter(route -> route.type() == IpRoute.UNICAST)
+        .filter(
+            route ->
+                route.device() == link.index()
+                    || !(route.isDefault() || veths.contains(route.device())))
+        .map(Found::destination)
+        .filter(prefix -> overlay.subnets.stream().map(IpPrefix::parse).noneMatch(prefix::equals))
+        .filter(prefix -> !prefix.address().startsWith("fe80:"))
+        .sorted(Comparator.comparingInt(IpPrefix::length))
+        .limit(MOST_EXCEPTIONS)
+        .map(IpPrefix::toString)
+        .toList();
   }
 }

@@ -9,10 +9,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The content of a resolv.conf (resolv.conf(5)), in its order. */
 public record ResolvConf(List<String> nameservers, List<String> search, List<String> options) {
   public static final Path HOST = Path.of("/etc/resolv.conf");
+
+  /** Has the real servers while {@link #HOST} names systemd-resolved. */
+  private static final Path RESOLVED = Path.of("/run/systemd/resolve/resolv.conf");
 
   private static final Pattern SPACE = Pattern.compile("[ \\t]+");
   private static final int LARGEST = 1 << 16;
@@ -20,6 +24,14 @@ public record ResolvConf(List<String> nameservers, List<String> search, List<Str
   /** Reads a file; a missing one has no entries. */
   public static ResolvConf read(Path file) throws IOException {
     return parse(readText(file));
+  }
+
+  /** The servers that get a task's external queries: those of its spec, or else the host's. */
+  public static List<String> upstreams(List<String> chosen) throws IOException {
+    return chosen.isEmpty()
+        ? Stream.concat(read(HOST).nameservers.stream(), read(RESOLVED).nameservers.stream())
+            .toList()
+        : chosen;
   }
 
   /** The file's text, for {@link #parse}; empty for a missing file. */

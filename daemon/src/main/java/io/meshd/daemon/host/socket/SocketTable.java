@@ -73,33 +73,46 @@ public final class SocketTable {
   }
 
   List<Entry> tcpServersByNetlink() throws IOException {
-    return NetlinkSocket.call(
-        process.resolve("ns/net"),
-        NetlinkSocket.SOCK_DIAG,
-        "cannot list listening TCP sockets",
-        socket -> {
-          List<Entry> entries = new ArrayList<>();
-          for (byte family : new byte[] {Libc.AF_INET, Libc.AF_INET6}) {
-            ByteBuffer request = ByteBuffer.allocate(REQUEST_BYTES).order(ByteOrder.nativeOrder());
-            request.put(0, family).put(1, IPPROTO_TCP).putInt(4, 1 << LISTEN);
-            socket.list(SOCK_DIAG_BY_FAMILY, answer -> entries.add(parse(answer)), request.array());
-          }
-          return entries;
-        });
+    List<Entry> entries = new ArrayList<>();
+    listTcp(process.resolve("ns/net"), 1 << LISTEN, answer -> entries.add(parse(answer)));
+    return entries;
+  }
+
+  /** Gives the sink a struct inet_diag_msg for each TCP socket whose state is in the bit mask. */
+  static void listTcp(Path netns, int states, NetlinkSocket.Sink sink) throws IOException {
+    var _ =
+        NetlinkSocket.call(
+            netns,
+            NetlinkSocket.SOCK_DIAG,
+            "cannot list TCP sockets",
+            socket -> {
+              for (byte family : new byte[] {Libc.AF_INET, Libc.AF_INET6}) {
+                ByteBuffer request =
+                    ByteBuffer.allocate(REQUEST_BYTES).order(ByteOrder.nativeOrder());
+                request.put(0, family).put(1, IPPROTO_TCP).putInt(4, states);
+                socket.list(SOCK_DIAG_BY_FAMILY, sink, request.array());
+              }
+              return true;
+            });
+  }
+
+  /** Reads the address at an offset of a struct inet_diag_msg. */
+  static InetAddress address(ByteBuffer message, int offset) throws IOException {
+    byte[] address = new byte[message.get(0) == Libc.AF_INET ? 4 : 16];
+    message.get(offset, address);
+    return InetAddress.getByAddress(address);
   }
 
   /**
    * Parses a struct inet_diag_msg.
    *
    * <pre>
-   *  0 family | 1 state | 4 port (2, big-endian) | 8 address (4 or 16) | 68 inode (4)
+   *  0 family | 1 state | 4 port (2, big-endian) | 8 address (4 or 16) | 24 peer | 68 inode (4)
    * </pre>
    */
   private static Entry parse(ByteBuffer message) throws IOException {
-    byte[] address = new byte[message.get(0) == Libc.AF_INET ? 4 : 16];
-    message.get(8, address);
     return new Entry(
-        InetAddress.getByAddress(address),
+        address(message, 8),
         (Byte.toUnsignedInt(message.get(4)) << 8) | Byte.toUnsignedInt(message.get(5)),
         message.get(1),
         Integer.toUnsignedLong(message.getInt(68)));

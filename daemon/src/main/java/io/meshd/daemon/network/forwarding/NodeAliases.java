@@ -3,7 +3,6 @@ package io.meshd.daemon.network.forwarding;
 import io.meshd.daemon.network.ingress.StandInAddress;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.IngressSource;
-import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
@@ -38,14 +37,7 @@ public final class NodeAliases {
     return Stream.concat(standIn(node.number()), standIn(node.formerNumber()));
   }
 
-  /** The blocks that contain every node's aliases. */
-  public List<String> blocks() {
-    Stream<String> subnets =
-        ingress == null ? Stream.empty() : ingress.subnets().stream().map(Ipv4Subnet::subnet);
-    return Stream.concat(subnets, Stream.of(StandInAddress.NODES_BLOCK)).toList();
-  }
-
-  /** As {@link #blocks}, but without the rest of the ingress network, which a LAN may use too. */
+  /** Every node's address on the ingress network, and the block of their stand-ins. */
   public List<String> hosts() {
     Stream<String> each = state.nodes().values().stream().flatMap(this::onIngress).sorted();
     return Stream.concat(each, Stream.of(StandInAddress.NODES_BLOCK)).toList();

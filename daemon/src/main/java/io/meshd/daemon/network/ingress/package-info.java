@@ -23,7 +23,7 @@
  *
  * <p>The connection to a task is bound to the node's address on the ingress network
  * (Backend.source), although it travels on the task's overlay, so that clients do not pass for
- * members of that overlay. {@code host.link.IngressRoutes} sends the replies back.
+ * members of that overlay. {@code host.link.ReplyRoutes} sends the replies back.
  *
  * <p>With {@code client-address=preserve} the connection to the task is bound to the client's own
  * address ({@code sys.socket.TransparentBind}, IP_TRANSPARENT) and takes its source port from the

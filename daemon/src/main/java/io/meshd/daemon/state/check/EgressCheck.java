@@ -46,9 +46,8 @@ public final class EgressCheck {
       checkPrivileges(spec.taskTemplate().containerSpec());
       checkMounts(spec);
     } else {
-      String user = spec.taskTemplate().containerSpec().user();
       refuseIf(
-          user == null || user.matches("(root|0*)(:.*)?"),
+          ServiceSpecs.isRoot(spec.taskTemplate().containerSpec().user()),
           "a process that runs as root, which can remove the rules: set another user");
     }
   }

@@ -79,31 +79,27 @@ final class EndpointTaps {
   /**
    * Attaches this node's endpoints and sets their addresses. First removes the devices of others,
    * whose names new ones may get.
+   *
+   * @param repair whether to look if somebody has changed the routes for their replies
    */
-  void attach(ClusterState state, String nodeId) throws IOException {
+  void attach(ClusterState state, String nodeId, boolean repair) throws IOException {
     ErrorList problems = new ErrorList();
     problems.attempt(() -> removeOthers(state, nodeId));
     endpoints.retain(state.endpoints().keySet());
     for (EndpointRecord endpoint : state.endpoints().values()) {
       NetworkRecord network = state.networks().get(endpoint.attachment().networkId());
       if (endpoint.nodeId().equals(nodeId) && endpoint.container() == null && network != null) {
-        problems.attempt(() -> connect(endpoint, network, state));
+        problems.attempt(() -> connect(endpoint, network, repair));
       }
     }
     problems.throwIfAny();
   }
 
-  private void connect(EndpointRecord endpoint, NetworkRecord network, ClusterState state)
+  private void connect(EndpointRecord endpoint, NetworkRecord network, boolean repair)
       throws IOException {
     try {
       String device = attach(endpoint, network);
-      replyPaths.bring(
-          endpoint.id(),
-          Path.of(endpoint.netns()),
-          device,
-          endpoint.attachment(),
-          endpoint.serviceId(),
-          state);
+      replyPaths.update(endpoint, network, repair);
       endpoints.works(endpoint.id(), device);
     } catch (IOException e) {
       endpoints.failed(endpoint.id(), String.valueOf(e.getMessage()));

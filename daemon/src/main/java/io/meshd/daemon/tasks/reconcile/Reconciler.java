@@ -43,6 +43,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Time between checks of the host's firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  private static final Duration POSTPONED_REPAIR = Duration.ofMillis(100);
+
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Time for the other nodes to learn that the tasks of a leaving node take no connections. */
@@ -68,6 +70,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
 
   // Used by the passes only.
   private final PreservedPorts preservedPorts = new PreservedPorts();
+  private final ReplyPaths replyPaths = new ReplyPaths(preservedPorts, passes::wake);
   private long bridgesCheckedNanos = System.nanoTime();
   private long hostCheckedNanos = System.nanoTime();
   private long devicesCheckedNanos = System.nanoTime();
@@ -106,7 +109,6 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.plumbing = plumbing;
     this.tasks = tasks;
     this.egress = new TaskEgress(tasks, plumbing.subnets());
-    ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
     this.reports = reports;
     this.listeners = new ListenerReports(tasks, reports);
     this.taskPass =
@@ -248,10 +250,13 @@ public final class Reconciler implements StateListener, AutoCloseable {
       taskPass.stop(state, stale);
     }
     problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
+    if (replyPaths.takePostponed()) {
+      passes.repeatIn(POSTPONED_REPAIR);
+    }
     problems.attempt(() -> egress.update(state, checkDevices));
     problems.attempt(forwarding::update);
     problems.attempt(plumbing::saveRules);
-    problems.attempt(() -> endpointTaps.attach(state, nodeId));
+    problems.attempt(() -> endpointTaps.attach(state, nodeId, checkDevices));
     taskPass.launch(state, stale, id -> forwarding.mayStart(id) && egress.mayStart(id));
     applied = state;
     problems.attempt(() -> taskPass.removeEnded(state, stale));
@@ -287,6 +292,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   @Override
   public void close() {
     passes.finish();
+    replyPaths.close();
   }
 
   /**

@@ -39,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
-  /** The usual interface of the task's first attachment, which published ports lead to. */
-  static final String FIRST_OVERLAY = "eth0";
-
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
   private final String nodeId;
@@ -49,7 +46,6 @@ final class TaskPass {
   private final TaskRuntime tasks;
   private final TaskReports reports;
   private final ReplyPaths replyPaths;
-  private final IngressReplies ingressReplies = new IngressReplies();
   private final OwnTasks own;
 
   /** Tasks whose TAPs were attached and addressed in this run of the daemon. */
@@ -205,6 +201,7 @@ final class TaskPass {
     } catch (IOException e) {
       if (tasks.task(task.id()) == null) {
         // The task's files cannot be written, for example on a full disk: another node may run it.
+        replyPaths.forget(task.id());
         refuse(record, String.valueOf(e.getMessage()));
       }
       throw e;
@@ -226,20 +223,12 @@ final class TaskPass {
     }
     if (opened && !first) {
       replyPaths.forget(task.id()); // somebody has deleted a device, and its routes with it
-      ingressReplies.forget(task.id());
     }
     // A removed service has no ports, but its task's connections still need their routes.
     if (netns != null
         && !record.attachments().isEmpty()
         && record.desiredState() != TaskState.REMOVE) {
-      replyPaths.bring(
-          task.id(),
-          netns,
-          FIRST_OVERLAY,
-          record.attachments().getFirst(),
-          record.serviceId(),
-          state);
-      ingressReplies.update(record, netns, state, checkDevices);
+      replyPaths.update(record, netns, state, checkDevices);
       repliesRouted.add(task.id());
       TaskStatus status = tasks.status(task.id());
       if (record.overlayPorts() != null && status != null) {
@@ -260,7 +249,6 @@ final class TaskPass {
     if (before == null ? connected.contains(id) : before != now.count()) {
       repliesRouted.remove(id);
       replyPaths.forget(id);
-      ingressReplies.forget(id);
     }
   }
 
@@ -268,10 +256,8 @@ final class TaskPass {
   private boolean isSettled(TaskRecord record, ClusterState state) {
     return connected.contains(record.id())
         && record.overlayPorts() == null
-        && ingressReplies.isCurrent(record, state)
         && (record.attachments().isEmpty()
-            || (repliesRouted.contains(record.id())
-                && replyPaths.needsNone(record.id(), record.serviceId())));
+            || (repliesRouted.contains(record.id()) && replyPaths.isCurrent(record, state)));
   }
 
   /** Repairs the node's bridges and the veths of process tasks, if others have changed them. */
@@ -435,6 +421,7 @@ final class TaskPass {
 
   /** Removes the devices of an ended task, and with {@code forget} its logs too. */
   void remove(String id, boolean forget) throws IOException {
+    replyPaths.forget(id);
     DesiredTask task = tasks.task(id);
     if (task != null && tasks.hasDevices(id)) {
       // Before the namespace is removed: an open TAP would keep it alive.
@@ -442,8 +429,6 @@ final class TaskPass {
       connected.remove(id);
       exits.remove(id);
       repliesRouted.remove(id);
-      replyPaths.forget(id);
-      ingressReplies.forget(id);
       tasks.release(id);
     }
     if (forget) {
@@ -521,7 +506,6 @@ final class TaskPass {
           && reports.withdraw(id)) {
         connected.remove(id); // it gets another namespace
         replyPaths.begin(id);
-        ingressReplies.forget(id);
         problems.attempt(() -> tasks.reset(id));
         again.run();
       }

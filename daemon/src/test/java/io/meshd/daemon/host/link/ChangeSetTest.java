@@ -173,14 +173,13 @@ class ChangeSetTest {
         netns,
         "rule add priority 100 not iif lo lookup 100",
         "rule add priority 50 from 10.0.1.3/32 ipproto icmp lookup 50",
-        "rule add priority 51 from 0.0.0.0/32 ipproto udp sport 53"
-            + " lookup main suppress_prefixlength 0",
+        "rule add priority 51 from 0.0.0.0/32 ipproto udp sport 53" + " lookup 47890",
         "route replace local default dev lo table 100");
     List<String> before = everything(netns);
     List<IpRule> rules =
         List.of(
             IpRule.forServer(50, IpPrefix.parse("10.0.1.3"), 1, 0, 50),
-            IpRule.forSpecificRoutes(51, IpPrefix.parse("0.0.0.0"), 17, 53),
+            IpRule.forServer(51, IpPrefix.parse("0.0.0.0"), 17, 53, 47890),
             IpRule.forInbound(100, IpRoute.ANY, 100));
     IpChanges changes = new IpChanges().route(IpRoute.to(IpRoute.ANY, "lo").in(100).toHere());
     rules.forEach(changes::addRule);

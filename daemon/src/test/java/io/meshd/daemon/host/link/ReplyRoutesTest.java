@@ -3,12 +3,14 @@ package io.meshd.daemon.host.link;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
 import io.meshd.daemon.host.link.ReplyRoutes.Port;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.ToolRun;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,9 +21,13 @@ import org.junit.jupiter.api.Test;
 @Tag("root")
 class ReplyRoutesTest {
   private static final String SERVER = " from 10.0.1.3 ipproto tcp sport 80";
+  private static final List<String> NODES = List.of("10.0.0.2", "10.0.0.3", "248.0.0.0/8");
 
   private ScratchNamespaces scratch;
   private Path task;
+  private List<String> nodes = List.of();
+  private List<String> resolvers = List.of();
+  private boolean managesNetwork;
 
   @BeforeEach
   void task() throws Exception {
@@ -61,29 +67,22 @@ class ReplyRoutesTest {
   }
 
   @Test
-  void unboundUdpServerRepliesFromTaskAddress() throws Exception {
-    apply(new Port("udp", 53));
-    String unbound = routeTo("203.0.113.7 ipproto udp sport 53");
-    assertTrue(unbound.contains("via 10.0.1.1 dev eth0"), unbound);
-    assertTrue(unbound.contains("src 10.0.1.3"), unbound);
-    assertTrue(routeTo("172.18.0.9 ipproto udp sport 53").contains("dev eth1"));
-    assertTrue(routeTo("203.0.113.7 ipproto udp sport 54").contains("dev eth1"));
-    assertTrue(routeTo("203.0.113.7 from 10.0.1.3 ipproto udp").contains("dev eth0"));
-  }
-
-  @Test
   void ipv6RepliesUsePermanentGatewayNeighbour() throws Exception {
     assertTrue(routeTo("2001:db8::7 from fd00:9::3 ipproto tcp sport 80").contains("dev eth1"));
-    apply(new Port("tcp", 80), new Port("udp", 53));
+    apply(new Port("tcp", 80));
     assertTrue(
         routeTo("2001:db8::7 from fd00:9::3 ipproto tcp sport 80")
             .contains("via fd00:9::1 dev eth0"));
     assertTrue(routeTo("2001:db8::7 from fd00:9::3 ipproto tcp sport 81").contains("dev eth1"));
-    assertTrue(routeTo("2001:db8::7 ipproto udp sport 53").contains("src fd00:9::3"));
-    assertTrue(routeTo("2001:db8::7 from fd00:9::3 ipproto udp sport 53").contains("dev eth0"));
-    // The reply to a client of a host-mode port has the task's egress address.
-    assertTrue(routeTo("2001:db8::7 from fd00:a::3 ipproto udp sport 53").contains("dev eth1"));
     assertTrue(ip("neighbour", "show", "fd00:9::1").contains("PERMANENT"));
+  }
+
+  @Test
+  void taskThatHasDisabledIpv6KeepsItsIpv4Routes() throws Exception {
+    apply(new Port("tcp", 80));
+    Sysctls.apply(task, Map.of("ipv6/conf/all/disable_ipv6", "1"));
+    apply(new Port("tcp", 80));
+    assertTrue(routeTo("203.0.113.7" + SERVER).contains("dev eth0"));
   }
 
   @Test
@@ -102,13 +101,107 @@ class ReplyRoutesTest {
     assertEquals(beforeIpv6, ip("-6", "rule", "show").lines().toList());
   }
 
+  @Test
+  void ordinaryTaskStillReachesLanHostWithNodeAddress() throws Exception {
+    nodes = NODES;
+    apply();
+    assertTrue(routeTo("10.0.0.2" + SERVER).contains("via 10.0.1.1 dev eth0"));
+    assertTrue(routeTo("248.0.0.1" + SERVER).contains("via 10.0.1.1 dev eth0"));
+    assertTrue(routeTo("10.0.0.2 ipproto udp sport 53").contains("src 10.0.1.3"));
+    assertTrue(routeTo("10.0.0.2 ipproto udp dport 53").contains("dev eth1"));
+    assertTrue(routeTo("10.0.0.77" + SERVER).contains("dev eth1"));
+
+    nodes = List.of("10.0.0.3");
+    apply();
+    assertTrue(routeTo("10.0.0.2" + SERVER).contains("dev eth1"), "the node has left");
+  }
+
+  @Test
+  void routesToNodesNeedNoRulesInTaskThatManagesItsNetwork() throws Exception {
+    List<String> before = rules();
+    nodes = NODES;
+    managesNetwork = true;
+    apply();
+    assertEquals(before, rules());
+    startVpn();
+    assertTrue(routeTo("10.0.0.2").contains("via 10.0.1.1 dev eth0"));
+    assertTrue(routeTo("10.0.0.77").contains("dev vpn"));
+  }
+
+  @Test
+  void suchTaskKeepsItsResolverAndThePeersOfItsTunnel() throws Exception {
+    nodes = NODES;
+    managesNetwork = true;
+    resolvers = List.of("10.0.0.2");
+    apply();
+    assertTrue(routeTo("10.0.0.2").contains("dev eth1"));
+    assertTrue(routeTo("10.0.0.2" + SERVER).contains("dev eth0"));
+    assertTrue(routeTo("10.0.0.3").contains("dev eth0"));
+
+    startVpn();
+    ip("address", "add", "10.0.0.1/24", "dev", "vpn");
+    apply();
+    assertTrue(routeTo("10.0.0.3").contains("dev vpn"));
+    assertTrue(routeTo("10.0.0.3" + SERVER).contains("dev eth0"));
+  }
+
+  @Test
+  void rulesMoveBeforeThoseOfVpnAndBack() throws Exception {
+    managesNetwork = true;
+    apply(new Port("tcp", 80));
+    List<String> before = rules();
+    startVpn();
+    apply(new Port("tcp", 80));
+    assertTrue(routeTo("203.0.113.7" + SERVER).contains("dev eth0"));
+    assertTrue(routeTo("203.0.113.7 ipproto tcp sport 80").contains("dev vpn"));
+    assertTrue(routeTo("172.18.0.9").contains("dev eth1"), "the VPN's rules keep their order");
+
+    ScratchNamespaces.ip(
+        task, "rule delete table 51820", "rule delete table main suppress_prefixlength 0");
+    apply(new Port("tcp", 80));
+    assertEquals(before, rules());
+  }
+
+  @Test
+  void taskKeepsItsOwnRoutesThroughRouterOnItsOverlay() throws Exception {
+    managesNetwork = true;
+    ip("route", "add", "192.168.5.0/24", "via", "10.0.1.200");
+    apply(new Port("tcp", 80), new Port("udp", 53));
+    for (String protocol : List.of("udp", "icmp")) {
+      assertTrue(
+          routeTo("192.168.5.5 from 10.0.1.3 ipproto " + protocol).contains("via 10.0.1.200"));
+    }
+    assertTrue(routeTo("203.0.113.7 from 10.0.1.3 ipproto udp").contains("via 10.0.1.1 "));
+
+    ip("route", "replace", "default", "via", "10.0.1.200");
+    apply(new Port("tcp", 80), new Port("udp", 53));
+    assertTrue(routeTo("203.0.113.7 from 10.0.1.3 ipproto udp").contains("via 10.0.1.200"));
+    assertTrue(routeTo("203.0.113.7" + SERVER).contains("via 10.0.1.1 "));
+    assertTrue(routeTo("203.0.113.7 mark " + ReplyRoutes.REPLY_MARK).contains("via 10.0.1.1 "));
+  }
+
+  /** Does what wg-quick does for a peer that takes all addresses. */
+  private void startVpn() throws Exception {
+    ScratchNamespaces.ip(
+        task,
+        "tuntap add vpn mode tun",
+        "link set vpn up",
+        "route add default dev vpn table 51820",
+        "rule add not fwmark 51820 table 51820",
+        "rule add table main suppress_prefixlength 0");
+  }
+
   private void apply(Port... ports) throws Exception {
-    List<ReplyRoutes.Route> routes =
-        List.of(
-            new ReplyRoutes.Route("10.0.1.3", List.of("10.0.1.0/24"), "10.0.1.1", null),
-            new ReplyRoutes.Route(
-                "fd00:9::3", List.of("fd00:9::/64"), "fd00:9::1", "02:42:0a:00:01:01"));
-    new ReplyRoutes("eth0", routes, Set.copyOf(Arrays.asList(ports))).apply(task);
+    ReplyRoutes routes =
+        new ReplyRoutes(
+            new Overlay("10.0.1.3", List.of("10.0.1.0/24"), "10.0.1.1", null),
+            new Overlay("fd00:9::3", List.of("fd00:9::/64"), "fd00:9::1", "02:42:0a:00:01:01"),
+            nodes,
+            Set.of(53),
+            Set.of(ports),
+            managesNetwork);
+    TaskRouting now = TaskRouting.read(task, "10.0.1.3");
+    routes.apply(task, now, routes.nodesByRule(now, resolvers));
   }
 
   private List<String> rules() throws Exception {

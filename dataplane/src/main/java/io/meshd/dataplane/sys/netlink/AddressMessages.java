@@ -22,6 +22,7 @@ public record AddressMessages(NetlinkSocket socket) {
   private static final int DELETE = 21;
   private static final int GET = 22;
   private static final int NEW_NEIGHBOUR = 28;
+  private static final int DELETE_NEIGHBOUR = 29;
 
   private static final int SIZE = 8;
   private static final int INDEX = 4;
@@ -124,17 +125,24 @@ public record AddressMessages(NetlinkSocket socket) {
 
   /** Adds a permanent neighbour entry, so that the neighbour need not answer ARP. */
   public void neighbour(String device, IpPrefix address, String mac) throws IOException {
+    socket.change(
+        NEW_NEIGHBOUR,
+        NetlinkSocket.CREATE | NetlinkSocket.REPLACE,
+        neighbourEntry(device, address),
+        attribute(NEIGHBOUR_MAC, HexFormat.ofDelimiter(":").parseHex(mac)));
+  }
+
+  public void deleteNeighbour(String device, IpPrefix address) throws IOException {
+    socket.change(DELETE_NEIGHBOUR, 0, neighbourEntry(device, address));
+  }
+
+  private byte[] neighbourEntry(String device, IpPrefix address) throws IOException {
     ByteBuffer header =
         ByteBuffer.allocate(12)
             .order(ByteOrder.nativeOrder())
             .put(0, address.family())
             .putInt(INDEX, new LinkMessages(socket).index(device))
             .putShort(8, PERMANENT);
-    socket.change(
-        NEW_NEIGHBOUR,
-        NetlinkSocket.CREATE | NetlinkSocket.REPLACE,
-        header.array(),
-        attribute(NEIGHBOUR_ADDRESS, address.bytes()),
-        attribute(NEIGHBOUR_MAC, HexFormat.ofDelimiter(":").parseHex(mac)));
+    return NetlinkAttributes.join(header.array(), attribute(NEIGHBOUR_ADDRESS, address.bytes()));
   }
 }

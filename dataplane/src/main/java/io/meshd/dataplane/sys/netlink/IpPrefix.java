@@ -44,7 +44,7 @@ public record IpPrefix(String address, int length) {
     return length == (ipv6() ? BITS_IPV6 : BITS);
   }
 
-  boolean ipv6() {
+  public boolean ipv6() {
     return address.indexOf(':') >= 0;
   }
 

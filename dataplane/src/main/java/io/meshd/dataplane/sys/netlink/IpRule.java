@@ -8,37 +8,24 @@ package io.meshd.dataplane.sys.netlink;
  * @param protocol number of the IP protocol, 0 for all
  * @param port the source port, 0 for all
  * @param mark the packet's firewall mark, 0 for all
- * @param skipsDefault ignores the table's default route; the next rule applies then
  */
 public record IpRule(
-    int priority,
-    IpPrefix source,
-    boolean inbound,
-    int protocol,
-    int port,
-    int table,
-    int mark,
-    boolean skipsDefault) {
+    int priority, IpPrefix source, boolean inbound, int protocol, int port, int table, int mark) {
   public static final int MAIN = 254;
 
   /** Sends packets that come in from outside to the table. */
   public static IpRule forInbound(int priority, String source, int table) {
-    return new IpRule(priority, IpPrefix.parse(source), true, 0, 0, table, 0, false);
+    return new IpRule(priority, IpPrefix.parse(source), true, 0, 0, table, 0);
   }
 
   /** Sends a server's packets to the table; {@code port} 0 for all ports of the protocol. */
   public static IpRule forServer(int priority, IpPrefix source, int protocol, int port, int table) {
-    return new IpRule(priority, source, false, protocol, port, table, 0, false);
+    return new IpRule(priority, source, false, protocol, port, table, 0);
   }
 
-  /** Sends a server's packets to the main table, unless only its default route matches. */
-  public static IpRule forSpecificRoutes(int priority, IpPrefix source, int protocol, int port) {
-    return new IpRule(priority, source, false, protocol, port, MAIN, 0, true);
-  }
-
-  /** Sends IPv4 packets with a firewall mark to the table. */
-  public static IpRule forMark(int priority, int mark, int table) {
-    return new IpRule(priority, IpPrefix.parse(IpRoute.ANY), false, 0, 0, table, mark, false);
+  /** Sends packets with a firewall mark to the table. */
+  public static IpRule forMark(int priority, IpPrefix source, int mark, int table) {
+    return new IpRule(priority, source, false, 0, 0, table, mark);
   }
 
   @Override
@@ -53,7 +40,6 @@ public record IpRule(
         + (port == 0 ? "" : " sport " + port)
         + (mark == 0 ? "" : " fwmark " + mark)
         + " lookup "
-        + table
-        + (skipsDefault ? " suppress_prefixlength 0" : "");
+        + table;
   }
 }

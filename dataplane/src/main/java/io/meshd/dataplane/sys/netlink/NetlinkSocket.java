@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NetlinkSocket implements AutoCloseable {
   // Netlink families.
-  private static final int ROUTE = 0;
+  public static final int ROUTE = 0;
   public static final int SOCK_DIAG = 4;
   public static final int XFRM = 6;
   public static final int NETFILTER = 12;

@@ -39,14 +39,17 @@ public record RouteMessages(NetlinkSocket socket) {
   private static final int FROM = 2;
   private static final int DEVICE = 4;
   private static final int GATEWAY = 5;
+  private static final int METRIC = 6;
   private static final int SOURCE = 7;
+  private static final int TABLE = 15;
   private static final int VIA = 18;
 
   /** Protocol number of routes that were added by hand, as ip(8) marks them. */
   private static final byte BOOT = 3;
 
-  private static final byte UNICAST = 1;
-  private static final byte LOCAL = 2;
+  /** RTNH_F_ONLINK: the gateway needs no route of its own. */
+  private static final int ON_LINK = 4;
+
   private static final byte SCOPE_LINK = (byte) 253;
   private static final byte SCOPE_HOST = (byte) 254;
   private static final byte ANY_SCOPE = (byte) 255;
@@ -55,8 +58,6 @@ public record RouteMessages(NetlinkSocket socket) {
   private static final int RULE_INTERFACE = 3;
   private static final int RULE_PRIORITY = 6;
   private static final int RULE_MARK = 10;
-  private static final int RULE_SUPPRESSED_LENGTH = 14;
-  private static final int RULE_TABLE = 15;
   private static final int RULE_PROTOCOL = 22;
   private static final int RULE_PORTS = 23;
   private static final byte TO_TABLE = 1;
@@ -67,8 +68,18 @@ public record RouteMessages(NetlinkSocket socket) {
    *
    * @param device its number, 0 for a route with none or several
    * @param onLink whether no router is on the way; known for IPv4 only
+   * @param type as in {@link IpRoute}, or another of linux/rtnetlink.h
    */
-  public record Found(IpPrefix destination, int device, boolean onLink, int table) {}
+  public record Found(
+      IpPrefix destination, int device, boolean onLink, int table, int type, int metric) {
+    /**
+     * Whether it is a default route. VPNs that take all traffic add two halves, such as 0.0.0.0/1
+     * and 128.0.0.0/1, which count too.
+     */
+    public boolean isDefault() {
+      return destination.length() <= 1;
+    }
+  }
 
   /**
    * Where the kernel sends packets for an address.
@@ -78,28 +89,36 @@ public record RouteMessages(NetlinkSocket socket) {
    */
   public record NextHop(int device, boolean viaRouter) {}
 
+  /** Only in the main table does a gateway depend on the route to its subnet. */
   public void replace(IpRoute route) throws IOException {
     IpPrefix to = IpPrefix.parse(route.destination());
-    byte scope = route.local() ? SCOPE_HOST : route.gateway() == null ? SCOPE_LINK : 0;
-    byte type = route.local() ? LOCAL : UNICAST;
-    byte[] header = {
-      to.family(), (byte) to.length(), 0, 0, (byte) route.table(), BOOT, scope, type, 0, 0, 0, 0
-    };
+    boolean direct = route.type() == IpRoute.UNICAST && route.gateway() == null;
+    byte scope = route.type() == IpRoute.LOCAL ? SCOPE_HOST : direct ? SCOPE_LINK : 0;
     socket.change(
         NEW,
         NetlinkSocket.CREATE | NetlinkSocket.REPLACE,
-        header,
+        new byte[] {to.family(), (byte) to.length(), 0, 0, 0, BOOT, scope, (byte) route.type()},
+        NetlinkAttributes.ints(
+            route.gateway() != null && route.table() != IpRule.MAIN ? ON_LINK : 0),
+        attribute(TABLE, route.table()),
+        attribute(METRIC, route.metric()),
         attribute(DESTINATION, to.bytes()),
-        attribute(DEVICE, new LinkMessages(socket).index(route.device())),
+        route.type() == IpRoute.THROW
+            ? new byte[0]
+            : attribute(DEVICE, new LinkMessages(socket).index(route.device())),
         address(GATEWAY, route.gateway()),
         address(SOURCE, route.source()));
   }
 
-  public void delete(IpPrefix to, int table) throws IOException {
-    byte[] header = {
-      to.family(), (byte) to.length(), 0, 0, (byte) table, 0, ANY_SCOPE, 0, 0, 0, 0, 0
-    };
-    socket.change(DELETE, 0, header, attribute(DESTINATION, to.bytes()));
+  public void delete(Found route) throws IOException {
+    IpPrefix to = route.destination();
+    socket.change(
+        DELETE,
+        0,
+        new byte[] {to.family(), (byte) to.length(), 0, 0, 0, 0, ANY_SCOPE, 0, 0, 0, 0, 0},
+        attribute(TABLE, route.table()),
+        attribute(METRIC, route.metric()),
+        attribute(DESTINATION, to.bytes()));
   }
 
   private static byte[] address(int type, @Nullable String address) {
@@ -121,7 +140,14 @@ public record RouteMessages(NetlinkSocket socket) {
             NetlinkAttributes all = NetlinkAttributes.after(SIZE, message);
             IpPrefix to = IpPrefix.read(family, all.bytes(DESTINATION), message.get(1) & 0xff);
             boolean onLink = message.get(6) == SCOPE_LINK || message.get(6) == SCOPE_HOST;
-            routes.add(new Found(to, all.number(DEVICE, 0), onLink, message.get(4) & 0xff));
+            routes.add(
+                new Found(
+                    to,
+                    all.number(DEVICE, 0),
+                    onLink,
+                    all.number(TABLE, 0),
+                    message.get(7),
+                    all.number(METRIC, 0)));
           }
         },
         new byte[] {(byte) family, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
@@ -146,7 +172,7 @@ public record RouteMessages(NetlinkSocket socket) {
   public boolean reaches(String address, int device, boolean own) throws IOException {
     try {
       ByteBuffer route = get(address, MATCHING_ROUTE, attribute(DEVICE, device));
-      return route.get(7) == (own ? LOCAL : UNICAST);
+      return route.get(7) == (own ? IpRoute.LOCAL : IpRoute.UNICAST);
     } catch (NetlinkSocket.Refusal _) {
       return false;
     }
@@ -176,6 +202,11 @@ public record RouteMessages(NetlinkSocket socket) {
         NetlinkAttributes.join(attributes));
   }
 
+  /** Adds a rule after the others of its priority, even if an equal one exists. */
+  public void append(IpRule rule) throws IOException {
+    change(NEW_RULE, NetlinkSocket.CREATE, rule);
+  }
+
   public void add(IpRule rule) throws IOException {
     change(NEW_RULE, NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE, rule);
   }
@@ -190,9 +221,10 @@ public record RouteMessages(NetlinkSocket socket) {
     socket.change(
         type,
         flags,
-        new byte[] {from.family(), 0, (byte) from.length(), 0, (byte) rule.table(), 0, 0, TO_TABLE},
+        new byte[] {from.family(), 0, (byte) from.length(), 0, 0, 0, 0, TO_TABLE},
         NetlinkAttributes.ints(rule.inbound() ? INVERTED : 0),
         attribute(RULE_PRIORITY, rule.priority()),
+        attribute(TABLE, rule.table()),
         from.length() == 0 ? none : attribute(RULE_SOURCE, from.bytes()),
         rule.inbound() ? attribute(RULE_INTERFACE, "lo") : none,
         rule.protocol() == 0
@@ -200,18 +232,17 @@ public record RouteMessages(NetlinkSocket socket) {
             : NetlinkAttributes.byteAttribute(RULE_PROTOCOL, rule.protocol()),
         // A range of ports: first and last, 2 bytes each.
         rule.port() == 0 ? none : attribute(RULE_PORTS, (rule.port() << 16) | rule.port()),
-        rule.mark() == 0 ? none : attribute(RULE_MARK, rule.mark()),
-        rule.skipsDefault() ? attribute(RULE_SUPPRESSED_LENGTH, 0) : none);
+        rule.mark() == 0 ? none : attribute(RULE_MARK, rule.mark()));
   }
 
-  /** The rules that lead to a table. */
+  /** All rules, in the order in which they apply. One that leads to no table has the table 0. */
   public List<IpRule> rules(boolean ipv6) throws IOException {
     int family = ipv6 ? Libc.AF_INET6 : Libc.AF_INET;
     List<IpRule> rules = new ArrayList<>();
     socket.list(
         GET_RULE,
         message -> {
-          if (message.get(0) == family && message.get(7) == TO_TABLE) {
+          if (message.get(0) == family) {
             rules.add(rule(message, NetlinkAttributes.after(SIZE, message)));
           }
         },
@@ -227,8 +258,7 @@ public record RouteMessages(NetlinkSocket socket) {
         (message.getInt(FLAGS) & INVERTED) != 0 && all.text(RULE_INTERFACE).equals("lo"),
         protocol.length == 0 ? 0 : protocol[0] & 0xff,
         all.number(RULE_PORTS, 0) & 0xffff,
-        all.number(RULE_TABLE, message.get(4) & 0xff),
-        all.number(RULE_MARK, 0),
-        all.number(RULE_SUPPRESSED_LENGTH, -1) == 0);
+        all.number(TABLE, 0),
+        all.number(RULE_MARK, 0));
   }
 }

@@ -1,0 +1,156 @@
+package io.meshd.daemon.host.firewall;
+
+import io.meshd.daemon.host.link.ReplyRoutes;
+import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.dataplane.sys.netlink.NftTable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The nftables table that marks those replies of a task which {@link ReplyRoutes} cannot recognize
+ * by their source. A mark makes the kernel route the packet again. All other packets keep the route
+ * that the task gave them.
+ *
+ * <ul>
+ *   <li>A UDP server on an unbound socket sends replies like its own datagrams, from the address of
+ *       its default route. So the table remembers each client's address and port, and gives the
+ *       datagrams to those the overlay address as their source.
+ *   <li>Replies on connections that the task passes on by destination NAT, as a nested Engine or a
+ *       VPN gateway does, get the overlay address only after they are routed.
+ * </ul>
+ *
+ * @param device the index of the overlay's interface
+ * @param translated whether replies through the task's NAT need a mark
+ */
+public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
+  private static final String NAME = "meshd_replies";
+
+  /**
+   * The clients of one address family. {@code known} outlasts the longest idle time of a UDP
+   * session. While a flood of clients fills it, {@code recent} still serves prompt replies.
+   */
+  private static final String SETS =
+      """
+      set known_$ip { type $type . inet_service . inet_service; size 262144; flags dynamic,timeout; timeout 310s; }
+      set recent_$ip { type $type . inet_service . inet_service; size 131072; flags dynamic,timeout; timeout 5s; }
+      """;
+
+  private static final String UDP =
+      """
+      chain remember_$ip {
+        update @known_$ip { $ip saddr . udp sport . udp dport }
+        update @recent_$ip { $ip saddr . udp sport . udp dport }
+      }
+      chain requests_$ip {
+        type filter hook input priority 1000; policy accept;
+        iif $device $ip daddr $address $ip saddr != $subnets udp dport $ports goto remember_$ip
+        $redirected
+      }
+      chain reply_$ip {
+        update @known_$ip { $ip daddr . udp dport . udp sport }
+        update @recent_$ip { $ip daddr . udp dport . udp sport }
+        meta mark 0 meta mark set $mark
+        $ip saddr != $address meta mark set $mark $rewrite
+      }
+      chain replies_$ip {
+        type route hook output priority -310; policy accept;
+        $ip daddr . udp dport . udp sport @recent_$ip goto reply_$ip
+        $ip daddr . udp dport . udp sport @known_$ip goto reply_$ip
+      }
+      """;
+
+  /** For a server whose port the task's own NAT has changed. */
+  private static final String REDIRECTED =
+      "iif $device $ip saddr != $subnets ct status dnat ct original $ip daddr $address"
+          + " meta l4proto udp ct original proto-dst $ports goto remember_$ip";
+
+  private static final String SOURCE_NAT =
+      """
+      chain source_$ip {
+        type nat hook postrouting priority 50; policy accept;
+        oif $device meta mark $mark $ip saddr != $address snat $ip to $address
+      }
+      """;
+
+  private static final String NAT =
+      """
+      chain translated_$ip {
+        ct original $ip daddr $address ct original $ip saddr != $subnets meta mark set $translated
+      }
+      chain forwarded_$ip {
+        type filter hook prerouting priority -140; policy accept;
+        ct direction reply ct status dnat goto translated_$ip
+      }
+      chain own_$ip {
+        type route hook output priority -140; policy accept;
+        ct direction reply ct status dnat goto translated_$ip
+      }
+      """;
+
+  /** Whether the task needs no table. */
+  public boolean isEmpty() {
+    return !translated && routes.clientPorts("udp").isEmpty();
+  }
+
+  /** The handles of the table's rules, which differ once somebody has changed them. */
+  public static List<Long> handles(Path netns) throws IOException {
+    return NftTable.ruleHandles(netns, "inet", NAME);
+  }
+
+  /** Removes the table of meshd 0.9, if there is one. */
+  public static void removeOldTable(Path netns) throws IOException {
+    if (!NftTable.ruleHandles(netns, "ip", "meshd_ingress").isEmpty()) {
+      NftScript.removeTable("ip", "meshd_ingress").apply(netns);
+    }
+  }
+
+  public static void remove(Path netns) throws IOException {
+    NftScript.removeTable("inet", NAME).apply(netns);
+  }
+
+  /** Replaces the rules in one transaction, and keeps the clients that they have remembered. */
+  public void apply(Path netns) throws IOException {
+    try {
+      script("$ip saddr set $address", "").apply(netns);
+    } catch (LinuxException _) {
+      // Newer kernels refuse to rewrite headers in a user namespace. NAT needs a conntrack zone
+      // apart from the request's, so the task's firewall then takes the reply for a new flow.
+      script("ct zone set $mark", SOURCE_NAT).apply(netns);
+    }
+  }
+
+  private NftScript script(String rewrite, String chains) {
+    List<Integer> ports = routes.clientPorts("udp");
+    String template =
+        ((ports.isEmpty() ? "" : SETS + UDP + chains) + (translated ? NAT : ""))
+            .replace("$rewrite", rewrite)
+            .replace("$redirected", translated ? REDIRECTED : "")
+            .replace("$ports", braces(ports))
+            .replace("$device", Integer.toString(device))
+            .replace("$mark", Integer.toString(ReplyRoutes.REPLY_MARK))
+            .replace("$translated", Integer.toString(ReplyRoutes.TRANSLATED_MARK));
+    String body =
+        Stream.concat(Stream.of(routes.ipv4()), Stream.ofNullable(routes.ipv6()))
+            .map(overlay -> fill(template, overlay))
+            .collect(Collectors.joining());
+    return new NftScript(
+        "add table inet %1$s\nflush table inet %1$s\ntable inet %1$s {\n%2$s}\n"
+            .formatted(NAME, body));
+  }
+
+  private static String fill(String template, Overlay overlay) {
+    return template
+        .replace("$ip", overlay.isIpv6() ? "ip6" : "ip")
+        .replace("$type", overlay.isIpv6() ? "ipv6_addr" : "ipv4_addr")
+        .replace("$address", overlay.address())
+        .replace("$subnets", braces(overlay.subnets()));
+  }
+
+  private static String braces(List<?> elements) {
+    return elements.stream().map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
+  }
+}

@@ -1,0 +1,191 @@
+package io.meshd.daemon.tasks.reconcile;
+
+import io.meshd.daemon.host.firewall.ReplyMarks;
+import io.meshd.daemon.host.link.ReplyRoutes;
+import io.meshd.daemon.host.link.TaskRouting;
+import io.meshd.daemon.host.socket.RemoteAddresses;
+import io.meshd.dataplane.sys.netlink.Link;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.NetlinkWatch;
+import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Ipv4;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The {@link ReplyRoutes} and {@link ReplyMarks} of one namespace. {@link #update} compares both
+ * with the kernel and corrects them, so the same step installs, converts, repairs and removes them.
+ * If the task can change them itself, the kernel's notifications make an update due.
+ */
+final class ReplyPath implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplyPath.class);
+
+  /** The netlink groups of IPv4 and IPv6 routes and rules (linux/rtnetlink.h). */
+  private static final int[] ROUTING = {7, 8, 11, 19};
+
+  private static final int NFTABLES = 7;
+
+  /** Time in which every node learns that a port is gone, and stops connecting to it. */
+  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  // These keep a task with many changes, or many routes, from taking the reconciler's time.
+  private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int PAUSE_PER_READ = 20;
+
+  private final Runnable onChange;
+  private final LongSupplier nanos;
+  private final Map<Integer, NetlinkWatch> watches = new HashMap<>();
+  private final AtomicBoolean changed = new AtomicBoolean();
+
+  /** What the ports asked for at the last update; null before the first. */
+  private @Nullable ReplyRoutes wanted;
+
+  /** Whether the namespace is known to have nothing of meshd's. */
+  private boolean clean;
+
+  private @Nullable ReplyMarks marks;
+  private List<Long> handles = List.of();
+  private long nodesWantedNanos;
+  private long pausedUntilNanos;
+
+  /** {@code onChange}: called on another thread when the task has changed its networking. */
+  ReplyPath(boolean newNamespace, Runnable onChange, LongSupplier nanos) {
+    clean = newNamespace;
+    this.onChange = onChange;
+    this.nanos = nanos;
+    nodesWantedNanos = nanos.getAsLong();
+  }
+
+  /** Whether an update has something to look at. Takes no system call. */
+  boolean isDue(ReplyRoutes routes, boolean repair) {
+    return !(clean && routes.isEmpty())
+        && (repair
+            || !routes.equals(wanted)
+            || (changed.get() && nanos.getAsLong() - pausedUntilNanos >= 0));
+  }
+
+  /** Whether a change of the task still waits for an update. */
+  boolean hasChanged() {
+    return changed.get();
+  }
+
+  /**
+   * @param nodes all nodes' addresses, for the connections that outlast their port
+   * @param resolvers the task's DNS servers
+   */
+  void update(Path netns, ReplyRoutes routes, List<String> nodes, List<String> resolvers)
+      throws IOException {
+    ReplyRoutes before = wanted;
+    wanted = null; // repeats the update if it fails
+    changed.set(false);
+    if (!routes.isEmpty()) {
+      watch(netns, routes, NetlinkSocket.ROUTE, ROUTING);
+    }
+    long began = nanos.getAsLong();
+    TaskRouting now = TaskRouting.read(netns, routes.ipv4().address());
+    if (before != null && !before.nodes().isEmpty()) {
+      nodesWantedNanos = began;
+    }
+    boolean outlasts =
+        routes.nodes().isEmpty()
+            && now.routesToNodes()
+            && (began - nodesWantedNanos < LINGER_NANOS || isConnected(netns, routes, nodes));
+    ReplyRoutes needed = outlasts ? routes.withNodes(nodes) : routes;
+    List<String> byRule = needed.nodesByRule(now, resolvers);
+    pausedUntilNanos = began + LEAST_PAUSE_NANOS + PAUSE_PER_READ * (nanos.getAsLong() - began);
+    boolean inherited = before == null && !clean;
+    clean = false;
+    // Marks first: converted routes need them, and they do nothing without their rules.
+    updateMarks(netns, needed, now.overlay(), !byRule.isEmpty(), inherited);
+    needed.apply(netns, now, byRule);
+    if (inherited && routes.managesNetwork()) {
+      ReplyMarks.removeOldTable(netns);
+    }
+    wanted = routes;
+    clean = needed.isEmpty();
+    if (clean) {
+      close();
+    }
+  }
+
+  private void updateMarks(
+      Path netns, ReplyRoutes routes, @Nullable Link link, boolean nodesByRule, boolean inherited)
+      throws IOException {
+    boolean translated =
+        routes.managesNetwork() && (nodesByRule || !routes.clientPorts().isEmpty());
+    // The marks do not depend on the nodes, so a joining node starts no program.
+    ReplyMarks next =
+        link == null ? null : new ReplyMarks(routes.withNodes(List.of()), link.index(), translated);
+    if (next == null || next.isEmpty()) {
+      if (marks != null || (inherited && !ReplyMarks.handles(netns).isEmpty())) {
+        ReplyMarks.remove(netns);
+      }
+      marks = null;
+      return;
+    }
+    watch(netns, routes, NetlinkSocket.NETFILTER, NFTABLES);
+    if (!next.equals(marks) || !ReplyMarks.handles(netns).equals(handles)) {
+      next.apply(netns);
+      marks = next;
+      handles = ReplyMarks.handles(netns);
+    }
+  }
+
+  /** Whether a node still has a connection to the task. If that is unknown, the routes stay. */
+  private static boolean isConnected(Path netns, ReplyRoutes routes, List<String> nodes) {
+    try {
+      Set<InetAddress> peers = RemoteAddresses.ofSockets(netns);
+      if (routes.managesNetwork()) {
+        peers.addAll(RemoteAddresses.ofTranslated(netns));
+      }
+      List<Cidr> blocks =
+          nodes.stream().map(node -> Cidr.parse(node.contains("/") ? node : node + "/32")).toList();
+      return peers.stream()
+          .filter(Inet4Address.class::isInstance)
+          .map(peer -> Ipv4.parse(peer.getHostAddress()))
+          .anyMatch(peer -> blocks.stream().anyMatch(block -> block.contains(peer)));
+    } catch (IOException e) {
+      LOG.debug("keeping the routes to the nodes: {}", e.getMessage());
+      return true;
+    }
+  }
+
+  private void watch(Path netns, ReplyRoutes routes, int family, int... groups) throws IOException {
+    if (routes.managesNetwork() && !watches.containsKey(family)) {
+      Runnable listener =
+          () -> {
+            if (!changed.getAndSet(true)) {
+              onChange.run();
+            }
+          };
+      watches.put(family, NetlinkWatch.start(netns, family, listener, groups));
+    }
+  }
+
+  /** Removes everything from a namespace that stays. */
+  void remove(Path netns) throws IOException {
+    if (wanted != null && !clean) {
+      update(netns, wanted.withoutPorts(), List.of(), List.of());
+    }
+  }
+
+  /** Ends the watches, which keep the namespace alive. Leaves everything else in place. */
+  @Override
+  public void close() {
+    watches.values().forEach(NetlinkWatch::close);
+    watches.clear();
+    changed.set(false);
+  }
+}
