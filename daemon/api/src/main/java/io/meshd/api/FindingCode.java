@@ -97,6 +97,8 @@ public enum FindingCode implements ApiEnum {
   PORTS_UNCHECKED("Some published ports could not be tested"),
   PORTS_UNUSED("A task listens on only some of its published ports"),
   SERVER_NOT_LISTENING("No server in a task accepts a published port's connections"),
+  TASK_FIREWALL("A task's own firewall drops the connections of a published port"),
+  TASK_ADDRESS_CONFLICT("A task needs a node's ingress address for itself or for another host"),
   CONNECTION_LIMIT("Published ports are or were short of capacity for connections"),
   FLOATING_ADDRESS_FAILED("A floating address has no holder, a wrong one, or a conflict"),
 

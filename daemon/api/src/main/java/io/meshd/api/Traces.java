@@ -57,6 +57,7 @@ public final class Traces {
     NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),
     NO_ADDRESS("no_address", "the node has no address on the tasks' network"),
     NOT_LISTENING("not_listening", "nothing is listening on that port in the task"),
+    TASK_FIREWALL("task_firewall", "the task's own firewall drops connections from the nodes"),
     PATH_SILENT(
         "path_silent", "no traffic gets through between the two nodes on the VXLAN UDP port"),
     UNKNOWN_NODE(
@@ -181,12 +182,15 @@ public final class Traces {
    *
    * @param protocol tcp or udp
    * @param destination of the packet; null for an address on the node's own bridge
+   * @param fromNodes true to ask also whether the task admits the nodes' addresses; else null
    */
   public record Listen(
       @JsonProperty("TaskID") String taskId,
       @JsonProperty("Protocol") String protocol,
       @JsonProperty("Port") int port,
-      @JsonProperty("Destination") @Nullable String destination)
+      @JsonProperty("Destination") @Nullable String destination,
+      @JsonProperty("FromNodes") @JsonInclude(JsonInclude.Include.NON_NULL)
+          @Nullable Boolean fromNodes)
       implements Question {}
 
   /** Asks from which address a task sends to a destination. */
@@ -228,9 +232,14 @@ public final class Traces {
    * Answer to {@link Listen}.
    *
    * @param missing why no server listens, in words; null when one does, or when that is unknown
+   * @param firewall says that the task drops the nodes' connections, and what helps; else null
+   * @param conflict says that the task needs a node's address itself, and what helps; else null
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Server(@JsonProperty("Missing") @Nullable String missing) {}
+  public record Server(
+      @JsonProperty("Missing") @Nullable String missing,
+      @JsonProperty("Firewall") @Nullable String firewall,
+      @JsonProperty("Conflict") @Nullable String conflict) {}
 
   /**
    * Answer to {@link Name}.

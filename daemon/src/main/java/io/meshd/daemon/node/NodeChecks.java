@@ -11,6 +11,7 @@ import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.observe.doctor.NodeDoctor;
 import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.observe.doctor.access.NodeAccessCheck;
+import io.meshd.daemon.observe.doctor.access.TaskConflictCheck;
 import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.cluster.CertificateCheck;
@@ -116,6 +117,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("services", new ServiceCheck(here, live, quorum));
     doctor.add("access", new NodeAccessCheck(here, engine, firewall));
     doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
+    doctor.add("servers", new TaskConflictCheck(here.nodeId(), node.conflicts()));
     doctor.add("engine", new EngineCheck(here, engine));
     doctor.add("engine", new ComposeContainerCheck(here, engine));
     doctor.add("engine", new OverlayDefaultsCheck(state));

@@ -7,6 +7,7 @@ import io.meshd.api.Traffic;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.socket.ListeningSockets;
+import io.meshd.daemon.network.forwarding.TaskConflicts;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
@@ -36,9 +37,13 @@ record NodeInspection(
         forwarding.names(),
         forwarding.ingress(),
         this::sockets,
-        this::runningNetns,
+        conflicts(),
         forwarding.floating().statuses(),
         forwarding.plumbing().bridges().firewall());
+  }
+
+  TaskConflicts conflicts() {
+    return new TaskConflicts(role.state(), forwarding.plumbing().node().path(), this::runningNetns);
   }
 
   Optional<ListeningSockets> sockets(String taskId) {

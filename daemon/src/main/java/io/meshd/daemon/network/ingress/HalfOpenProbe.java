@@ -34,9 +34,20 @@ public final class HalfOpenProbe {
    */
   public static void probe(@Nullable Path netns, String ip, int port, Duration limit)
       throws IOException {
+    probe(netns, null, ip, port, limit);
+  }
+
+  /** {@code source}: any address whose replies reach the namespace; null for the route's. */
+  public static void probe(
+      @Nullable Path netns, @Nullable String source, String ip, int port, Duration limit)
+      throws IOException {
+    SocketAddress from =
+        source == null ? null : new SocketAddress(InetAddress.ofLiteral(source), 0);
     SocketAddress address = new SocketAddress(InetAddress.ofLiteral(ip), port);
     BackendSocket socket =
-        netns == null ? connect(address) : NetworkNamespaces.call(netns, () -> connect(address));
+        netns == null
+            ? connect(from, address)
+            : NetworkNamespaces.call(netns, () -> connect(from, address));
     try {
       check(socket.errno());
       await(socket.fd(), limit);
@@ -48,8 +59,8 @@ public final class HalfOpenProbe {
     }
   }
 
-  private static BackendSocket connect(SocketAddress address) {
-    return BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, null, address, null);
+  private static BackendSocket connect(@Nullable SocketAddress from, SocketAddress address) {
+    return BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, from, address, null);
   }
 
   /** The dropped SYN+ACK raises no event, so this polls. */

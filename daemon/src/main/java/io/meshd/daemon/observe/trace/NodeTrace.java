@@ -9,10 +9,12 @@ import io.meshd.daemon.network.dns.NameTrial;
 import io.meshd.daemon.network.dns.NodeNames;
 import io.meshd.daemon.network.floating.FloatingStatus;
 import io.meshd.daemon.network.forwarding.PortNames;
+import io.meshd.daemon.network.forwarding.TaskConflicts;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.PortDryRun;
 import io.meshd.daemon.network.ingress.PortProblem;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
@@ -52,7 +54,7 @@ public final class NodeTrace {
   private final NodeNames names;
   private final Ingress ingress;
   private final Function<String, Optional<ListeningSockets>> servers;
-  private final Function<String, @Nullable Path> taskNamespaces;
+  private final TaskConflicts conflicts;
   private final List<FloatingStatus> floating;
   private final HostFirewall firewall;
 
@@ -61,14 +63,14 @@ public final class NodeTrace {
       NodeNames names,
       Ingress ingress,
       Function<String, Optional<ListeningSockets>> servers,
-      Function<String, @Nullable Path> taskNamespaces,
+      TaskConflicts conflicts,
       List<FloatingStatus> floating,
       HostFirewall firewall) {
     this.dataplane = dataplane;
     this.names = names;
     this.ingress = ingress;
     this.servers = servers;
-    this.taskNamespaces = taskNamespaces;
+    this.conflicts = conflicts;
     this.floating = floating;
     this.firewall = firewall;
   }
@@ -113,7 +115,7 @@ public final class NodeTrace {
 
   /** Connecting a UDP socket chooses its address, and sends nothing. */
   private @Nullable String egress(Traces.Egress asked) throws IOException {
-    Path netns = taskNamespaces.apply(asked.taskId());
+    Path netns = conflicts.netns().apply(asked.taskId());
     if (netns == null) {
       return null;
     }
@@ -128,11 +130,21 @@ public final class NodeTrace {
   private Traces.Server server(Traces.Listen listen) {
     String destination = listen.destination();
     InetAddress to = destination == null ? null : InetAddress.ofLiteral(destination);
+    TaskRecord task =
+        listen.fromNodes() == null ? null : conflicts.state().tasks().get(listen.taskId());
     return new Traces.Server(
         servers
             .apply(listen.taskId())
             .map(sockets -> sockets.missing(listen.protocol(), listen.port(), to))
-            .orElse(null));
+            .orElse(null),
+        task == null || !listen.protocol().equals("tcp")
+            ? null
+            : describe(conflicts.firewall(task, listen.port())),
+        task == null ? null : describe(conflicts.address(task)));
+  }
+
+  private static @Nullable String describe(TaskConflicts.@Nullable Conflict conflict) {
+    return conflict == null ? null : conflict.text() + ". To fix that, " + conflict.fix();
   }
 
   private static String port(Traces.Send send) {

@@ -9,6 +9,7 @@ import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,21 +82,48 @@ final class TraceRun {
     if (protocol != TCP && protocol != UDP) {
       return;
     }
-    Traces.Server server;
-    try {
-      server =
-          nodes
-              .ask(
-                  node(nodeId),
-                  new Traces.Listen(taskId, protocol == UDP ? "udp" : "tcp", port, destination))
-              .server();
-    } catch (IOException e) {
-      throw silent(nodeId, "server", e);
-    }
-    String missing = server == null ? null : server.missing();
+    String missing = askServer(nodeId, taskId, protocol, port, destination, null).missing();
     if (missing != null) {
       hop(nodeId, "server", missing);
       throw new Stop(Outcome.ENDS, End.NOT_LISTENING.word(), missing);
+    }
+  }
+
+  /**
+   * Adds the conflicts between a task's own networking and the nodes' addresses.
+   *
+   * @param fromNode whether the packet has such a source, so that the task's firewall ends the
+   *     trace
+   */
+  void checkConflicts(TaskRecord task, int protocol, int port, boolean fromNode)
+      throws Stop, InterruptedException {
+    Traces.Server server = askServer(task.nodeId(), task.id(), protocol, port, null, true);
+    if (server.conflict() != null) {
+      hop(task.nodeId(), "server", server.conflict());
+    }
+    if (server.firewall() != null) {
+      hop(task.nodeId(), "firewall", server.firewall());
+      if (fromNode) {
+        throw end(End.TASK_FIREWALL);
+      }
+    }
+  }
+
+  private Traces.Server askServer(
+      String nodeId,
+      String taskId,
+      int protocol,
+      int port,
+      @Nullable String destination,
+      @Nullable Boolean fromNodes)
+      throws Stop, InterruptedException {
+    var question =
+        new Traces.Listen(taskId, protocol == UDP ? "udp" : "tcp", port, destination, fromNodes);
+    try {
+      return Objects.requireNonNullElse(
+          nodes.ask(node(nodeId), question).server(), new Traces.Server(null, null, null));
+    } catch (IOException e) {
+      throw silent(nodeId, "server", e);
     }
   }
 

@@ -335,6 +335,12 @@ final class Tracer {
                 fallback == null ? "" : " (" + fallback + ")"),
         backends);
     traceFromNode(node, client, chosen.address(), found);
+    TaskRecord task = state.tasks().get(chosen.id());
+    if (task != null && !found.mode().equals("overlay")) {
+      boolean fromNode =
+          found.preservedFrom() == 0 && found.standIn() == null && found.source() != null;
+      run.checkConflicts(task, protocol, found.targetPort(), fromNode);
+    }
     if (found.failure() != null) { // the tables allow it, but connections fail all the same
       throw new TraceRun.Stop(Outcome.ENDS, "ingress.failed.all_backends", found.failure());
     }

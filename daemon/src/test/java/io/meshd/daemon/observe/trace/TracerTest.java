@@ -91,7 +91,7 @@ class TracerTest {
                 return new Traces.Found(null, null, null, null, null, egress);
               }
               if (question instanceof Traces.Listen) {
-                return new Traces.Found(null, null, null, new Traces.Server(missing));
+                return new Traces.Found(null, null, null, new Traces.Server(missing, null, null));
               }
               if (question instanceof Traces.Connect && connects) {
                 return new Traces.Found(null, null, null, null);
@@ -248,7 +248,7 @@ class TracerTest {
   @Test
   void traceEndsAtTaskWithoutListener() throws Exception {
     assertEquals(Traces.Outcome.ARRIVES, trace("t1", ipv4("t1")).outcome());
-    assertEquals(List.of(new Traces.Listen("t1", "tcp", 80, ipv4("t1"))), asked);
+    assertEquals(List.of(new Traces.Listen("t1", "tcp", 80, ipv4("t1"), null)), asked);
     missing = "nobody listens on :80 in this task";
     Traces.Trace trace = trace("t1", ipv4("t1"));
     assertEquals(Traces.Outcome.ENDS, trace.outcome());

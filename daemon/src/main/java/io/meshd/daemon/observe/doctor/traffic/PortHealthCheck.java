@@ -103,7 +103,7 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
               .formatted(nodes);
       case NOT_BOUND, STOPPING, UNREACHABLE ->
           ("see the findings about %s; if there are none, the server hangs or the task's firewall"
-                  + " drops the connections")
+                  + " drops the connections, which `meshctl doctor` tests")
               .formatted(nodes);
     };
   }
