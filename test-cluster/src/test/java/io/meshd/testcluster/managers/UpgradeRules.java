@@ -67,6 +67,20 @@ final class UpgradeRules {
     await().untilAsserted(() -> cluster.sh("client", "curl -fsS -m 5 http://" + FLOATING));
   }
 
+  /** 0.9 has put the routing tables 48 to 50 and the nftables table meshd_ingress into tasks. */
+  void assertReplyRoutesAreConverted() {
+    Task task = services.awaitTask("echo");
+    String list = "ip rule; ip route show table all; nft list tables";
+    await()
+        .untilAsserted(
+            () -> {
+              String all = services.sh(task, list);
+              assertTrue(all.contains("meshd_replies"), all);
+              assertFalse(
+                  all.matches("(?s).*((lookup|table) (48|49|50)\\b|505\\d:|meshd_ingress).*"), all);
+            });
+  }
+
   /** An upgrade from 0.8 leaves the source of a port, and the next update changes it in place. */
   void assertUpdateChangesClientAddress(OpenConnections connections) {
     Task task = services.awaitTask("echo");

@@ -228,6 +228,7 @@ class UpgradeTest {
       System.out.println(result);
       assertTrue(result.endsWith(" requests, 0 failed"), result);
       connections.assertNoneBroke();
+      rules.assertReplyRoutesAreConverted();
       assertReleasedMetricsExist(nodes);
       workload.assertReleasedMeshctlWorks();
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.managers.OpenConnections;
@@ -180,6 +181,36 @@ class IngressAddressTest {
             cluster.state().resolve("nested"), "n1", "unshare", "-n", "sh", "-c", script);
     NODES.forEach(node -> await(node).until(() -> seen(node, 8082), "nested"::equals));
     services.remove("nested");
+  }
+
+  @Test
+  void doctorAndTraceNameTheTasksFirewallAndItsHiddenHost() {
+    Task task = nginx("guarded", "net", "-p", "8083:80");
+    awaitSeen(8083, ON_INGRESS);
+    String[] trace = {"trace", CLIENT, "n1:8083"};
+    assertFalse(cluster.meshctl("n1", trace).orFail().contains("client-address"));
+    assertFalse(cluster.meshctl("n1", "doctor").out().contains("client-address"));
+
+    services.sh(
+        task,
+        """
+        ip route add 10.0.0.0/24 via 10.8.0.200
+        nft 'table ip own { chain in { type filter hook input priority 0; ip saddr != 10.8.0.0/24 drop; }; }'
+        """);
+    CommandResult traced = cluster.meshctl("n1", trace);
+    assertFalse(traced.ok(), traced.out());
+    for (String report : List.of(traced.out(), cluster.meshctl("n1", "doctor").out())) {
+      String text = report.replaceAll("\\s+", " ");
+      for (String part :
+          List.of(
+              "the task's own firewall drops them",
+              "cannot reach the routed host 10.0.0.",
+              "client-address=overlay",
+              "pass for members of the task's overlay")) {
+        assertTrue(text.contains(part), report);
+      }
+    }
+    services.remove("guarded");
   }
 
   private Task nginx(String name, String network, String... options) {

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers {@link Traces.Question}s from this node's tables. Changes nothing, and counts nothing
- * except the probes of {@link UnderlayPath}.
+ * except the probes of {@link UnderlayPath} and {@link TaskConflicts}.
  *
  * <p>Limit: Of the host's firewall, {@code trace} reads only {@code DOCKER-USER}, and only for
  * ingress ports. Workaround: Run {@code meshctl doctor}, which also examines the other chains.

@@ -42,7 +42,7 @@ final class ReplyPath implements AutoCloseable {
 
   // These keep a task with many changes, or many routes, from taking the reconciler's time.
   private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int PAUSE_PER_READ = 20;
+  private static final int PAUSE_PER_UPDATE = 5;
 
   private final Runnable onChange;
   private final LongSupplier nanos;
@@ -104,7 +104,6 @@ final class ReplyPath implements AutoCloseable {
             && (began - nodesWantedNanos < LINGER_NANOS || isConnected(netns, routes, nodes));
     ReplyRoutes needed = outlasts ? routes.withNodes(nodes) : routes;
     List<String> byRule = needed.nodesByRule(now, resolvers);
-    pausedUntilNanos = began + LEAST_PAUSE_NANOS + PAUSE_PER_READ * (nanos.getAsLong() - began);
     boolean inherited = before == null && !clean;
     clean = false;
     // Marks first: converted routes need them, and they do nothing without their rules.
@@ -113,6 +112,8 @@ final class ReplyPath implements AutoCloseable {
     if (inherited && routes.managesNetwork()) {
       ReplyMarks.removeOldTable(netns);
     }
+    long ended = nanos.getAsLong();
+    pausedUntilNanos = ended + LEAST_PAUSE_NANOS + PAUSE_PER_UPDATE * (ended - began);
     wanted = routes;
     clean = needed.isEmpty();
     if (clean) {
