@@ -210,7 +210,24 @@ class IngressAddressTest {
         assertTrue(text.contains(part), report);
       }
     }
+    services.sh(task, "nft add rule ip own in tcp dport 80 drop");
+    String closed = cluster.meshctl("n1", trace).out();
+    assertTrue(closed.contains("listens on port 80, but accepts no connection"), closed);
     services.remove("guarded");
+  }
+
+  @Test
+  void doctorNamesAResolverThatOnlyTheContainerKnows() {
+    cluster.sh(
+        "n1",
+        "meshctl service create -d --no-resolve-image --name vpn --network net --cap-add NET_ADMIN"
+            + " --constraint node.hostname==n1 --stop-signal KILL -p 8084:80 busybox"
+            + " sh -c 'echo nameserver 10.0.0.2 >/etc/resolv.conf; exec httpd -f -p 80'");
+    await()
+        .until(
+            () -> cluster.meshctl("n1", "doctor").out().replaceAll("\\s+", " "),
+            text -> text.contains("cannot reach its resolver 10.0.0.2"));
+    services.remove("vpn");
   }
 
   private Task nginx(String name, String network, String... options) {

@@ -7,6 +7,7 @@ import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -18,15 +19,19 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>A UDP server on an unbound socket sends replies like its own datagrams, from the address of
  *       its default route. So the table remembers each client's address and port, and gives the
- *       datagrams to those the overlay address as their source.
+ *       datagrams to those the overlay address as their source. A socket that the server connects
+ *       to a client gets the egress address, so the client's datagrams get that as their
+ *       destination.
  *   <li>Replies on connections that the task passes on by destination NAT, as a nested Engine or a
  *       VPN gateway does, get the overlay address only after they are routed.
  * </ul>
  *
  * @param device the index of the overlay's interface
  * @param translated whether replies through the task's NAT need a mark
+ * @param egress the task's egress address, by its overlay address of the same family
  */
-public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
+public record ReplyMarks(
+    ReplyRoutes routes, int device, boolean translated, Map<String, String> egress) {
   private static final String NAME = "meshd_replies";
 
   /**
@@ -44,6 +49,7 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
       chain remember_$ip {
         update @known_$ip { $ip saddr . udp sport . udp dport }
         update @recent_$ip { $ip saddr . udp sport . udp dport }
+        $connected
       }
       chain requests_$ip {
         type filter hook input priority 1000; policy accept;
@@ -67,6 +73,20 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
   private static final String REDIRECTED =
       "iif $device $ip saddr != $subnets ct status dnat ct original $ip daddr $address"
           + " meta l4proto udp ct original proto-dst $ports goto remember_$ip";
+
+  /**
+   * Tries the egress address, unless a socket is bound to the overlay address or connected there.
+   * The first rule turns on connection tracking, which reassembles IPv6 fragments before this
+   * chain.
+   */
+  private static final String CONNECTED =
+      """
+      ct state invalid accept
+      $ip daddr != $address accept
+      socket wildcard 0 accept
+      $ip daddr set $egress socket wildcard 0 accept
+      $ip daddr set $address
+      """;
 
   private static final String SOURCE_NAT =
       """
@@ -115,15 +135,15 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
   /** Replaces the rules in one transaction, and keeps the clients that they have remembered. */
   public void apply(Path netns) throws IOException {
     try {
-      script("$ip saddr set $address", "").apply(netns);
+      script("$ip saddr set $address", CONNECTED, "").apply(netns);
     } catch (LinuxException _) {
       // Newer kernels refuse to rewrite headers in a user namespace. NAT needs a conntrack zone
       // apart from the request's, so the task's firewall then takes the reply for a new flow.
-      script("ct zone set $mark", SOURCE_NAT).apply(netns);
+      script("ct zone set $mark", "", SOURCE_NAT).apply(netns);
     }
   }
 
-  private NftScript script(String rewrite, String chains) {
+  private NftScript script(String rewrite, String connected, String chains) {
     List<Integer> ports = routes.clientPorts("udp");
     String template =
         ((ports.isEmpty() ? "" : SETS + UDP + chains) + (translated ? NAT : ""))
@@ -135,15 +155,17 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated) {
             .replace("$translated", Integer.toString(ReplyRoutes.TRANSLATED_MARK));
     String body =
         Stream.concat(Stream.of(routes.ipv4()), Stream.ofNullable(routes.ipv6()))
-            .map(overlay -> fill(template, overlay))
+            .map(overlay -> fill(template, connected, overlay))
             .collect(Collectors.joining());
     return new NftScript(
         "add table inet %1$s\nflush table inet %1$s\ntable inet %1$s {\n%2$s}\n"
             .formatted(NAME, body));
   }
 
-  private static String fill(String template, Overlay overlay) {
+  private String fill(String template, String connected, Overlay overlay) {
+    String other = egress.get(overlay.address());
     return template
+        .replace("$connected", other == null ? "" : connected.replace("$egress", other))
         .replace("$ip", overlay.isIpv6() ? "ip6" : "ip")
         .replace("$type", overlay.isIpv6() ? "ipv6_addr" : "ipv4_addr")
         .replace("$address", overlay.address())

@@ -130,17 +130,18 @@ public record ReplyRoutes(
   }
 
   /**
-   * Adds what is missing and removes what is surplus. Waits for an interface that is down.
+   * Adds what is missing and removes what is surplus. Waits while the task has set its interface
+   * down, or removed its address.
    *
    * @param now the namespace's IPv4 routing
    * @param byRule the result of {@link #nodesByRule}
    */
   public void apply(Path netns, TaskRouting now, List<String> byRule) throws IOException {
     Link link = now.overlay();
-    if (!isEmpty() && link == null) {
+    if (!isEmpty() && link == null && !managesNetwork) {
       throw new IOException("no interface in %s has the address %s".formatted(netns, ipv4.address));
     }
-    if (!isEmpty() && link != null && !link.up()) {
+    if (!isEmpty() && (link == null || !link.up())) {
       return;
     }
     IpChanges changes = new IpChanges();
@@ -211,7 +212,7 @@ public record ReplyRoutes(
     if (clientPorts.isEmpty()) {
       return;
     }
-    List<String> exceptions = managesNetwork ? exceptions(overlay, link, now) : List.of();
+    List<String> exceptions = managesNetwork ? exceptions(overlay, now) : List.of();
     int certain = exceptions.isEmpty() ? CLIENTS : CLIENTS_WITHOUT_EXCEPTIONS;
     exceptions.forEach(prefix -> routes.add(IpRoute.except(prefix).in(CLIENTS)));
     for (int table : List.of(CLIENTS, certain)) {
@@ -224,6 +225,7 @@ public record ReplyRoutes(
     }
     int priority = now.frontPriority();
     IpPrefix from = IpPrefix.parse(overlay.address);
+    int last = now.lastPriority();
     List<Integer> udp = clientPorts("udp");
     clientPorts("tcp")
         .forEach(port -> rules.add(IpRule.forServer(priority, from, TCP, port, certain)));
@@ -238,8 +240,7 @@ public record ReplyRoutes(
           .distinct()
           .forEach(table -> rules.add(IpRule.forMark(priority, overlay.any(), REPLY_MARK, table)));
       // Without any route, as on an internal network, a reply would never get to its mark.
-      udp.forEach(
-          port -> rules.add(IpRule.forServer(TaskRouting.LAST, overlay.any(), UDP, port, CLIENTS)));
+      udp.forEach(port -> rules.add(IpRule.forServer(last, overlay.any(), UDP, port, CLIENTS)));
     }
   }
 
@@ -247,18 +248,12 @@ public record ReplyRoutes(
    * What the task routes over its overlay, or by specific routes into tunnels and bridges. Routes
    * by a veth, such as its egress, are no use to packets from the overlay address.
    */
-  private static List<String> exceptions(Overlay overlay, Link link, TaskRouting now) {
-    List<Integer> veths =
-        now.links().stream().filter(one -> one.kind().equals("veth")).map(Link::index).toList();
+  private static List<String> exceptions(Overlay overlay, TaskRouting now) {
     return now.ownRoutes()
-        .filter(route -> route.type() == IpRoute.UNICAST)
-        .filter(
-            route ->
-                route.device() == link.index()
-                    || !(route.isDefault() || veths.contains(route.device())))
+        .filter(route -> route.type() == IpRoute.UNICAST && !route.isLinkLocal())
+        .filter(route -> now.isOnOverlay(route) || !(route.isDefault() || now.isOnVeth(route)))
         .map(Found::destination)
         .filter(prefix -> overlay.subnets.stream().map(IpPrefix::parse).noneMatch(prefix::equals))
-        .filter(prefix -> !prefix.address().startsWith("fe80:"))
         .sorted(Comparator.comparingInt(IpPrefix::length))
         .limit(MOST_EXCEPTIONS)
         .map(IpPrefix::toString)

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +38,8 @@ public record TaskRouting(
   /** Identifies meshd's routes, and keeps them from replacing a route of the task. */
   static final int METRIC = 47890;
 
-  /** The priority of the rule that applies only if the task has no route. */
-  static final int LAST = 32768;
+  /** The priority of the kernel's last rule. */
+  private static final int KERNEL_LAST = 32767;
 
   public static TaskRouting read(Path netns, String address) throws IOException {
     IpPrefix own = IpPrefix.parse(address);
@@ -59,18 +60,28 @@ public record TaskRouting(
         });
   }
 
-  /** Tables 48 to 50 are those of meshd 0.9. */
   private boolean isOurs(Found route) {
     return route.metric() == METRIC
-        || (route.table() >= 48 && route.table() <= 50 && isOnOverlay(route));
+        || (isOldTable(route.table()) && isOnOverlay(route) && hasOldRules());
   }
 
-  /** The priorities 5048 to 5052 are those of meshd 0.9. */
-  private static boolean isOurs(IpRule rule) {
+  private boolean isOurs(IpRule rule) {
     return (rule.table() >= NODES && rule.table() <= CLIENTS_WITHOUT_EXCEPTIONS)
-        || (rule.priority() >= 5048
-            && rule.priority() <= 5052
-            && (rule.port() != 0 || (rule.table() >= 48 && rule.table() <= 50)));
+        || isOld(rule)
+        || (rule.priority() == 5051 && rule.port() != 0 && hasOldRules());
+  }
+
+  /** meshd 0.9 has the tables 48 to 50, and rules with the priorities 5048 to 5052. */
+  private static boolean isOld(IpRule rule) {
+    return rule.priority() >= 5048 && rule.priority() <= 5052 && isOldTable(rule.table());
+  }
+
+  private static boolean isOldTable(int table) {
+    return table >= 48 && table <= 50;
+  }
+
+  private boolean hasOldRules() {
+    return rules.stream().anyMatch(TaskRouting::isOld);
   }
 
   public boolean isOnOverlay(Found route) {
@@ -99,14 +110,36 @@ public record TaskRouting(
     return Cidr.parse(prefix.address() + "/" + prefix.length());
   }
 
+  /** The task's address on the veth with its default route; null if it has no such egress. */
+  public @Nullable String egressAddress() {
+    return ownRoutes()
+        .filter(route -> route.table() == IpRule.MAIN && route.isDefault())
+        .filter(route -> isOnVeth(route) && !isOnOverlay(route))
+        .flatMap(egress -> routes.stream().filter(route -> route.device() == egress.device()))
+        .filter(route -> route.type() == IpRoute.LOCAL && !route.isLinkLocal())
+        .map(route -> route.destination().address())
+        .findFirst()
+        .orElse(null);
+  }
+
+  boolean isOnVeth(Found route) {
+    return links.stream()
+        .anyMatch(one -> one.index() == route.device() && one.kind().equals("veth"));
+  }
+
   /** The priority just before the task's first rule, other than the kernel's for local routes. */
   int frontPriority() {
-    return rules.stream()
-            .filter(rule -> !isOurs(rule) && rule.priority() > 0)
-            .mapToInt(IpRule::priority)
-            .min()
-            .orElse(LAST)
-        - 1;
+    return ownPriorities().min().orElseThrow() - 1;
+  }
+
+  /** The priority of a rule that applies only if the task has no route. */
+  int lastPriority() {
+    return ownPriorities().max().orElseThrow() + 1;
+  }
+
+  private IntStream ownPriorities() {
+    IntStream own = rules.stream().filter(rule -> !isOurs(rule)).mapToInt(IpRule::priority);
+    return IntStream.concat(IntStream.of(KERNEL_LAST), own.filter(priority -> priority > 0));
   }
 
   /**
@@ -127,7 +160,7 @@ public record TaskRouting(
         changes.route(route.withMetric(METRIC));
       }
     }
-    List<IpRule> oldRules = rules.stream().filter(TaskRouting::isOurs).toList();
+    List<IpRule> oldRules = rules.stream().filter(this::isOurs).toList();
     if (!oldRules.equals(wantedRules)) {
       // Of equal rules, the kernel deletes the older one.
       wantedRules.forEach(changes::appendRule);

@@ -49,7 +49,7 @@ final class ReplyPath implements AutoCloseable {
   private final Map<Integer, NetlinkWatch> watches = new HashMap<>();
   private final AtomicBoolean changed = new AtomicBoolean();
 
-  /** What the ports asked for at the last update; null before the first. */
+  /** What the ports asked for at the last update; null before the first, and after a failure. */
   private @Nullable ReplyRoutes wanted;
 
   /** Whether the namespace is known to have nothing of meshd's. */
@@ -87,9 +87,20 @@ final class ReplyPath implements AutoCloseable {
    */
   void update(Path netns, ReplyRoutes routes, List<String> nodes, List<String> resolvers)
       throws IOException {
-    ReplyRoutes before = wanted;
-    wanted = null; // repeats the update if it fails
     changed.set(false);
+    try {
+      correct(netns, routes, nodes, resolvers);
+    } catch (IOException e) {
+      // The failed pass is repeated after a back-off, which further changes must not shorten.
+      changed.set(true);
+      wanted = null;
+      throw e;
+    }
+  }
+
+  private void correct(Path netns, ReplyRoutes routes, List<String> nodes, List<String> resolvers)
+      throws IOException {
+    ReplyRoutes before = wanted;
     if (!routes.isEmpty()) {
       watch(netns, routes, NetlinkSocket.ROUTE, ROUTING);
     }
@@ -107,7 +118,7 @@ final class ReplyPath implements AutoCloseable {
     boolean inherited = before == null && !clean;
     clean = false;
     // Marks first: converted routes need them, and they do nothing without their rules.
-    updateMarks(netns, needed, now.overlay(), !byRule.isEmpty(), inherited);
+    updateMarks(netns, needed, now, !byRule.isEmpty(), inherited);
     needed.apply(netns, now, byRule);
     if (inherited && routes.managesNetwork()) {
       ReplyMarks.removeOldTable(netns);
@@ -122,13 +133,17 @@ final class ReplyPath implements AutoCloseable {
   }
 
   private void updateMarks(
-      Path netns, ReplyRoutes routes, @Nullable Link link, boolean nodesByRule, boolean inherited)
+      Path netns, ReplyRoutes routes, TaskRouting now, boolean nodesByRule, boolean inherited)
       throws IOException {
     boolean translated =
         routes.managesNetwork() && (nodesByRule || !routes.clientPorts().isEmpty());
+    Link link = now.overlay();
     // The marks do not depend on the nodes, so a joining node starts no program.
     ReplyMarks next =
-        link == null ? null : new ReplyMarks(routes.withNodes(List.of()), link.index(), translated);
+        link == null
+            ? null
+            : new ReplyMarks(
+                routes.withNodes(List.of()), link.index(), translated, egress(netns, routes, now));
     if (next == null || next.isEmpty()) {
       if (marks != null || (inherited && !ReplyMarks.handles(netns).isEmpty())) {
         ReplyMarks.remove(netns);
@@ -142,6 +157,20 @@ final class ReplyPath implements AutoCloseable {
       marks = next;
       handles = ReplyMarks.handles(netns);
     }
+  }
+
+  private static Map<String, String> egress(Path netns, ReplyRoutes routes, TaskRouting ipv4)
+      throws IOException {
+    Map<String, String> all = new HashMap<>();
+    if (!routes.clientPorts("udp").isEmpty()) {
+      all.compute(routes.ipv4().address(), (_, _) -> ipv4.egressAddress());
+      if (routes.ipv6() != null) {
+        String address = routes.ipv6().address();
+        TaskRouting ipv6 = TaskRouting.read(netns, address);
+        all.compute(address, (_, _) -> ipv6.egressAddress());
+      }
+    }
+    return all;
   }
 
   /** Whether a node still has a connection to the task. If that is unknown, the routes stay. */

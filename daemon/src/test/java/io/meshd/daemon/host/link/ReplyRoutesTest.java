@@ -180,6 +180,26 @@ class ReplyRoutesTest {
     assertTrue(routeTo("203.0.113.7 mark " + ReplyRoutes.REPLY_MARK).contains("via 10.0.1.1 "));
   }
 
+  @Test
+  void taskKeepsTablesAndPrioritiesThatRelease09Used() throws Exception {
+    ScratchNamespaces.ip(
+        task,
+        "route add 192.168.5.0/24 via 10.0.1.200 table 50",
+        "rule add priority 100 lookup 50",
+        "rule add priority 5051 sport 22 lookup main");
+    List<String> before = rules();
+    apply();
+    assertEquals(before, rules());
+    assertTrue(routeTo("192.168.5.5").contains("via 10.0.1.200"));
+  }
+
+  @Test
+  void datagramsFromThePortFollowLateRulesOfTheTask() throws Exception {
+    ScratchNamespaces.ip(task, "rule add priority 40000 lookup main", "rule delete priority 32766");
+    apply(new Port("udp", 53));
+    assertTrue(routeTo("203.0.113.7 ipproto udp sport 53").contains("dev eth1"));
+  }
+
   /** Does what wg-quick does for a peer that takes all addresses. */
   private void startVpn() throws Exception {
     ScratchNamespaces.ip(

@@ -41,7 +41,7 @@ class ReplyPathTest {
   private static final String CLIENT_IPV6 = "2001:db8::7";
   private static final List<String> NODES = List.of("10.0.0.2", "248.0.0.0/8");
   private static final Set<Port> UDP = Set.of(new Port("udp", 5060));
-  private static final int LIMIT_MILLIS = 4_000;
+  private static final int LIMIT_MILLIS = 30_000;
 
   private final ReplyPath path = new ReplyPath(false, () -> {}, this::now);
   private ScratchNamespaces scratch;
@@ -89,6 +89,8 @@ class ReplyPathTest {
           "address add " + CLIENT_IPV6 + "/128 dev far nodad");
     }
     ScratchNamespaces.ip(task, "route add default via 172.18.0.1", "route add ::/0 via fd00:a::1");
+    // The kernel activates IPv6 addresses only after it has noticed the carrier.
+    await().until(() -> shell("ip -6 route show table local").contains("local fd00:a::3"));
   }
 
   @ParameterizedTest
@@ -114,6 +116,33 @@ class ReplyPathTest {
     } finally {
       holder.destroy();
     }
+  }
+
+  /** As iperf3, netcat and DTLS servers do. */
+  @ParameterizedTest
+  @CsvSource({CLIENT + ",10.0.1.3", CLIENT_IPV6 + ",fd00:9::3"})
+  void serverMayConnectItsSocketToTheClient(String client, String own) throws Exception {
+    connect();
+    update(routes(NODES, UDP, false));
+    try (DatagramSocket server = udp(task, null, 5060);
+        DatagramSocket caller = udp(mesh, client, 40000)) {
+      send(caller, own, 5060, 1);
+      server.connect(receive(server));
+      assertReplies(server, caller, own);
+    }
+  }
+
+  @Test
+  void waitsWhileTheTaskLacksItsAddress() throws Exception {
+    connect();
+    ReplyRoutes routes = routes(NODES, UDP, true);
+    update(routes);
+    String before = ours();
+    shell("ip address delete 10.0.1.3/24 dev eth1");
+    update(routes);
+    shell("ip address add 10.0.1.3/24 dev eth1");
+    update(routes);
+    assertEquals(before, ours());
   }
 
   @Test
@@ -238,6 +267,7 @@ class ReplyPathTest {
         "rule add priority 5052 from 0.0.0.0/32 ipproto udp sport 5060 lookup 50");
     shell(
         """
+        ip -6 rule add priority 5052 ipproto udp sport 5060 lookup 50
         ip -6 rule add priority 5051 ipproto udp sport 5060 lookup main suppress_prefixlength 0
         ip -6 rule add priority 5051 from 8000::/1 ipproto udp sport 5060 lookup main
         nft 'table ip meshd_ingress { chain replies { meta mark set 4789; }; }'

@@ -21,7 +21,7 @@ public record TaskConflictCheck(String nodeId, TaskConflicts conflicts) implemen
   private static final int MOST_PORTS = 8;
 
   private static final int CONCURRENT = 64;
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration LIMIT = Duration.ofSeconds(6);
 
   private record Target(ServiceRecord service, TaskRecord task, PortConfig port) {}
 
