@@ -7,9 +7,9 @@ import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nftables table that marks those replies of a task which {@link ReplyRoutes} cannot recognize
@@ -28,10 +28,10 @@ import java.util.stream.Stream;
  *
  * @param device the index of the overlay's interface
  * @param translated whether replies through the task's NAT need a mark
- * @param egress the task's egress address, by its overlay address of the same family
+ * @param egress the task's IPv4 egress address; null if it has none
  */
 public record ReplyMarks(
-    ReplyRoutes routes, int device, boolean translated, Map<String, String> egress) {
+    ReplyRoutes routes, int device, boolean translated, @Nullable String egress) {
   private static final String NAME = "meshd_replies";
 
   /**
@@ -75,17 +75,15 @@ public record ReplyMarks(
           + " meta l4proto udp ct original proto-dst $ports goto remember_$ip";
 
   /**
-   * Tries the egress address, unless a socket is bound to the overlay address or connected there.
-   * The first rule turns on connection tracking, which reassembles IPv6 fragments before this
-   * chain.
+   * Tries the egress address, unless a socket is bound or connected on the overlay address. Over
+   * IPv6 the kernel would find the checksum of a reassembled datagram wrong afterwards.
    */
   private static final String CONNECTED =
       """
-      ct state invalid accept
-      $ip daddr != $address accept
+      ip daddr != $address accept
       socket wildcard 0 accept
-      $ip daddr set $egress socket wildcard 0 accept
-      $ip daddr set $address
+      ip daddr set $egress socket wildcard 0 accept
+      ip daddr set $address
       """;
 
   private static final String SOURCE_NAT =
@@ -163,7 +161,7 @@ public record ReplyMarks(
   }
 
   private String fill(String template, String connected, Overlay overlay) {
-    String other = egress.get(overlay.address());
+    String other = overlay.isIpv6() ? null : egress;
     return template
         .replace("$connected", other == null ? "" : connected.replace("$egress", other))
         .replace("$ip", overlay.isIpv6() ? "ip6" : "ip")

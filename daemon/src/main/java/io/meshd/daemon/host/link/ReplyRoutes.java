@@ -250,7 +250,8 @@ public record ReplyRoutes(
    */
   private static List<String> exceptions(Overlay overlay, TaskRouting now) {
     return now.ownRoutes()
-        .filter(route -> route.type() == IpRoute.UNICAST && !route.isLinkLocal())
+        .filter(route -> route.type() == IpRoute.UNICAST)
+        .filter(route -> !route.destination().address().startsWith("fe80:"))
         .filter(route -> now.isOnOverlay(route) || !(route.isDefault() || now.isOnVeth(route)))
         .map(Found::destination)
         .filter(prefix -> overlay.subnets.stream().map(IpPrefix::parse).noneMatch(prefix::equals))

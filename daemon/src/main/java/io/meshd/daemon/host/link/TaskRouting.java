@@ -116,7 +116,7 @@ public record TaskRouting(
         .filter(route -> route.table() == IpRule.MAIN && route.isDefault())
         .filter(route -> isOnVeth(route) && !isOnOverlay(route))
         .flatMap(egress -> routes.stream().filter(route -> route.device() == egress.device()))
-        .filter(route -> route.type() == IpRoute.LOCAL && !route.isLinkLocal())
+        .filter(route -> route.type() == IpRoute.LOCAL)
         .map(route -> route.destination().address())
         .findFirst()
         .orElse(null);

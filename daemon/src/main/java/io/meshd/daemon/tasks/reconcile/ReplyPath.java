@@ -143,7 +143,7 @@ final class ReplyPath implements AutoCloseable {
         link == null
             ? null
             : new ReplyMarks(
-                routes.withNodes(List.of()), link.index(), translated, egress(netns, routes, now));
+                routes.withNodes(List.of()), link.index(), translated, now.egressAddress());
     if (next == null || next.isEmpty()) {
       if (marks != null || (inherited && !ReplyMarks.handles(netns).isEmpty())) {
         ReplyMarks.remove(netns);
@@ -157,20 +157,6 @@ final class ReplyPath implements AutoCloseable {
       marks = next;
       handles = ReplyMarks.handles(netns);
     }
-  }
-
-  private static Map<String, String> egress(Path netns, ReplyRoutes routes, TaskRouting ipv4)
-      throws IOException {
-    Map<String, String> all = new HashMap<>();
-    if (!routes.clientPorts("udp").isEmpty()) {
-      all.compute(routes.ipv4().address(), (_, _) -> ipv4.egressAddress());
-      if (routes.ipv6() != null) {
-        String address = routes.ipv6().address();
-        TaskRouting ipv6 = TaskRouting.read(netns, address);
-        all.compute(address, (_, _) -> ipv6.egressAddress());
-      }
-    }
-    return all;
   }
 
   /** Whether a node still has a connection to the task. If that is unknown, the routes stay. */

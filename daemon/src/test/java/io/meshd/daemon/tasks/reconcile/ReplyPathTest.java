@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -119,16 +120,15 @@ class ReplyPathTest {
   }
 
   /** As iperf3, netcat and DTLS servers do. */
-  @ParameterizedTest
-  @CsvSource({CLIENT + ",10.0.1.3", CLIENT_IPV6 + ",fd00:9::3"})
-  void serverMayConnectItsSocketToTheClient(String client, String own) throws Exception {
+  @Test
+  void serverMayConnectItsSocketToTheClient() throws Exception {
     connect();
     update(routes(NODES, UDP, false));
     try (DatagramSocket server = udp(task, null, 5060);
-        DatagramSocket caller = udp(mesh, client, 40000)) {
-      send(caller, own, 5060, 1);
+        DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
+      send(caller, "10.0.1.3", 5060, 1);
       server.connect(receive(server));
-      assertReplies(server, caller, own);
+      assertReplies(server, caller, "10.0.1.3");
     }
   }
 
@@ -331,7 +331,7 @@ class ReplyPathTest {
     }
   }
 
-  private static DatagramSocket udp(Path netns, String ip, int port) throws IOException {
+  private static DatagramSocket udp(Path netns, @Nullable String ip, int port) throws IOException {
     InetSocketAddress own = ip == null ? new InetSocketAddress(port) : address(ip, port);
     DatagramSocket socket = Netns.callIo(netns, () -> new DatagramSocket(own));
     socket.setSoTimeout(LIMIT_MILLIS);

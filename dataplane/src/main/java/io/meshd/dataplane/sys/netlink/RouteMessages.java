@@ -79,10 +79,6 @@ public record RouteMessages(NetlinkSocket socket) {
     public boolean isDefault() {
       return destination.length() <= 1;
     }
-
-    public boolean isLinkLocal() {
-      return destination.address().startsWith("fe80:");
-    }
   }
 
   /**
