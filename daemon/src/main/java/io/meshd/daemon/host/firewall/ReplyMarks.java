@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The nftables table that marks those replies of a task which {@link ReplyRoutes} cannot recognize
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReplyMarks(
     ReplyRoutes routes, int device, boolean translated, @Nullable String egress) {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplyMarks.class);
   private static final String NAME = "meshd_replies";
 
   /**
@@ -97,7 +100,10 @@ public record ReplyMarks(
   private static final String NAT =
       """
       chain translated_$ip {
-        ct original $ip daddr $address ct original $ip saddr != $subnets meta mark set $translated
+        ct original $ip daddr != $address accept
+        ct original $ip saddr $subnets accept
+        meta mark set $translated
+        $preserved
       }
       chain forwarded_$ip {
         type filter hook prerouting priority -140; policy accept;
@@ -134,10 +140,14 @@ public record ReplyMarks(
   public void apply(Path netns) throws IOException {
     try {
       script("$ip saddr set $address", CONNECTED, "").apply(netns);
-    } catch (LinuxException _) {
+    } catch (LinuxException e) {
       // Newer kernels refuse to rewrite headers in a user namespace. NAT needs a conntrack zone
       // apart from the request's, so the task's firewall then takes the reply for a new flow.
       script("ct zone set $mark", "", SOURCE_NAT).apply(netns);
+      LOG.info(
+          "UDP replies in {} use NAT, because headers cannot be rewritten: {}",
+          netns,
+          e.getMessage());
     }
   }
 
@@ -147,6 +157,7 @@ public record ReplyMarks(
         ((ports.isEmpty() ? "" : SETS + UDP + chains) + (translated ? NAT : ""))
             .replace("$rewrite", rewrite)
             .replace("$redirected", translated ? REDIRECTED : "")
+            .replace("$preserved", markPreserved("tcp") + markPreserved("udp"))
             .replace("$ports", braces(ports))
             .replace("$device", Integer.toString(device))
             .replace("$mark", Integer.toString(ReplyRoutes.REPLY_MARK))
@@ -158,6 +169,14 @@ public record ReplyMarks(
     return new NftScript(
         "add table inet %1$s\nflush table inet %1$s\ntable inet %1$s {\n%2$s}\n"
             .formatted(NAME, body));
+  }
+
+  private String markPreserved(String protocol) {
+    List<Integer> ports = routes.clientPorts(protocol);
+    return ports.isEmpty()
+        ? ""
+        : "meta l4proto %s ct original proto-dst %s meta mark set $mark\n"
+            .formatted(protocol, braces(ports));
   }
 
   private String fill(String template, String connected, Overlay overlay) {

@@ -52,10 +52,10 @@ public record ReplyRoutes(
     Set<Integer> nodePorts,
     Set<Port> clientPorts,
     boolean managesNetwork) {
-  /** The firewall mark of replies that pass through the task's NAT. */
+  /** The firewall mark of replies through the task's NAT, which matters if they go to a node. */
   public static final int TRANSLATED_MARK = 4789;
 
-  /** The firewall mark of UDP datagrams to a client of a published port. */
+  /** The firewall mark of replies to the clients of a port that preserves their address. */
   public static final int REPLY_MARK = 4790;
 
   /** Bounds the work for a task that is a router. */
@@ -104,9 +104,11 @@ public record ReplyRoutes(
     return new ReplyRoutes(ipv4, ipv6, others, nodePorts, clientPorts, managesNetwork);
   }
 
-  /** The same task without ports, which removes everything. */
-  public ReplyRoutes withoutPorts() {
-    return new ReplyRoutes(ipv4, ipv6, List.of(), Set.of(), Set.of(), managesNetwork);
+  /** Removes everything from a namespace whose overlay interface is gone. */
+  public static ReplyRoutes none() {
+    Overlay ipv6 = Ipv6Interface.possible() ? new Overlay("::", List.of(), "", null) : null;
+    Overlay ipv4 = new Overlay("0.0.0.0", List.of(), "", null);
+    return new ReplyRoutes(ipv4, ipv6, List.of(), Set.of(), Set.of(), false);
   }
 
   /** The preserving ports of a protocol, in ascending order. */
@@ -230,18 +232,17 @@ public record ReplyRoutes(
     clientPorts("tcp")
         .forEach(port -> rules.add(IpRule.forServer(priority, from, TCP, port, certain)));
     rules.add(IpRule.forServer(priority, from, overlay.isIpv6() ? ICMP_IPV6 : ICMP, 0, CLIENTS));
-    if (managesNetwork) {
-      rules.add(IpRule.forMark(priority, overlay.any(), TRANSLATED_MARK, CLIENTS));
-    }
     if (!udp.isEmpty()) {
       // IPv6 records a path MTU without a protocol.
       rules.add(IpRule.forServer(priority, from, overlay.isIpv6() ? 0 : UDP, 0, CLIENTS));
+    }
+    if (!udp.isEmpty() || managesNetwork) {
       Stream.of(CLIENTS, certain)
           .distinct()
           .forEach(table -> rules.add(IpRule.forMark(priority, overlay.any(), REPLY_MARK, table)));
-      // Without any route, as on an internal network, a reply would never get to its mark.
-      udp.forEach(port -> rules.add(IpRule.forServer(last, overlay.any(), UDP, port, CLIENTS)));
     }
+    // Without any route, as on an internal network, a reply would never get to its mark.
+    udp.forEach(port -> rules.add(IpRule.forServer(last, overlay.any(), UDP, port, CLIENTS)));
   }
 
   /**

@@ -94,6 +94,15 @@ public record TaskRouting(
         .anyMatch(route -> isOurs(route) && Set.of(NODES, LOCAL, 48).contains(route.table()));
   }
 
+  /** Whether meshd's routes here are those of another overlay interface of the namespace. */
+  public boolean servesAnotherInterface() {
+    return routes.stream().anyMatch(route -> route.metric() == METRIC && isElsewhere(route));
+  }
+
+  private boolean isElsewhere(Found route) {
+    return route.type() == IpRoute.UNICAST && !isOnOverlay(route);
+  }
+
   /** The routes of all tables that are not meshd's. */
   public Stream<Found> ownRoutes() {
     return routes.stream().filter(route -> !isOurs(route));
@@ -152,7 +161,9 @@ public record TaskRouting(
     record Key(IpPrefix destination, int table, int type) {}
     List<Found> ours = routes.stream().filter(this::isOurs).toList();
     Set<Key> existing = new HashSet<>();
-    ours.forEach(route -> existing.add(new Key(route.destination(), route.table(), route.type())));
+    ours.stream()
+        .filter(route -> !isElsewhere(route))
+        .forEach(route -> existing.add(new Key(route.destination(), route.table(), route.type())));
     Set<Key> wanted = new HashSet<>();
     for (IpRoute route : wantedRoutes) {
       Key key = new Key(IpPrefix.parse(route.destination()), route.table(), route.type());

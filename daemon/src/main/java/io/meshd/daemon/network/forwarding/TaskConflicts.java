@@ -15,6 +15,7 @@ import io.meshd.dataplane.sys.netlink.IpRoute;
 import io.meshd.dataplane.sys.netlink.RouteMessages.Found;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -60,13 +61,15 @@ public record TaskConflicts(
   public @Nullable Conflict firewall(TaskRecord task, int targetPort) {
     NodeRecord node = state.nodes().get(task.nodeId());
     String alias = node == null ? null : new NodeAliases(state).source(node);
-    if (alias == null || ports(task).isEmpty() || responds(task, targetPort, alias)) {
+    if (alias == null || ports(task).isEmpty() || probe(task, targetPort, alias) == null) {
       return null;
     }
-    boolean admitsOverlay = responds(task, targetPort, null);
+    IOException fromOverlay = probe(task, targetPort, null);
+    boolean admitsOverlay = fromOverlay == null;
+    boolean silent = fromOverlay instanceof SocketTimeoutException;
     // The second probe is for a server that has started meanwhile.
-    if (!(admitsOverlay || mayFilterItsServer(task, targetPort))
-        || responds(task, targetPort, alias)) {
+    if (!(admitsOverlay || (silent && mayFilterItsServer(task, targetPort)))
+        || probe(task, targetPort, alias) == null) {
       return null;
     }
     String admit =
@@ -96,12 +99,13 @@ public record TaskConflicts(
     }
   }
 
-  private boolean responds(TaskRecord task, int port, @Nullable String source) {
+  /** Returns why the port did not accept a SYN, or null. */
+  private @Nullable IOException probe(TaskRecord task, int port, @Nullable String source) {
     try {
       HalfOpenProbe.probe(nodeNetns, source, task.attachments().getFirst().address(), port, LIMIT);
-      return true;
-    } catch (IOException _) {
-      return false;
+      return null;
+    } catch (IOException e) {
+      return e;
     }
   }
 

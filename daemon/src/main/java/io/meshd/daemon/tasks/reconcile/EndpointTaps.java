@@ -242,13 +242,13 @@ final class EndpointTaps {
     if (place != null) {
       Path netns = Path.of(place.netns());
       if (Files.exists(netns) && inode(netns) == place.inode()) {
-        replyPaths.remove(id, netns);
         String device = place.device();
         // A veth has gone with its host end; any other device of that name is the user's.
         if (Link.list(netns).stream()
             .anyMatch(link -> link.name().equals(device) && link.kind().equals(TAP))) {
           new IpChanges().delete(device).apply(netns);
         }
+        replyPaths.remove(id, netns);
       }
     }
     replyPaths.forget(id);

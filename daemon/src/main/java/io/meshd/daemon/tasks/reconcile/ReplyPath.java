@@ -106,6 +106,17 @@ final class ReplyPath implements AutoCloseable {
     }
     long began = nanos.getAsLong();
     TaskRouting now = TaskRouting.read(netns, routes.ipv4().address());
+    if (!routes.managesNetwork() && now.servesAnotherInterface()) {
+      if (!routes.isEmpty() && !routes.equals(before)) {
+        LOG.warn(
+            "{} gets no preserved client addresses: another endpoint in {} already does",
+            routes.ipv4().address(),
+            netns);
+      }
+      wanted = routes;
+      clean = routes.isEmpty();
+      return;
+    }
     if (before != null && !before.nodes().isEmpty()) {
       nodesWantedNanos = began;
     }
@@ -187,13 +198,6 @@ final class ReplyPath implements AutoCloseable {
             }
           };
       watches.put(family, NetlinkWatch.start(netns, family, listener, groups));
-    }
-  }
-
-  /** Removes everything from a namespace that stays. */
-  void remove(Path netns) throws IOException {
-    if (wanted != null && !clean) {
-      update(netns, wanted.withoutPorts(), List.of(), List.of());
     }
   }
 

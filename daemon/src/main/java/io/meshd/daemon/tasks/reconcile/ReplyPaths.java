@@ -75,8 +75,7 @@ final class ReplyPaths implements AutoCloseable {
             Set.of(),
             preserved.ofService(endpoint.serviceId()),
             false);
-    // An endpoint without a service may share its namespace with a task, whose routes must stay.
-    if (endpoint.serviceId() != null && isDue(endpoint.id(), wanted, repair)) {
+    if (isDue(endpoint.id(), wanted, repair)) {
       path(endpoint.id()).update(Path.of(endpoint.netns()), wanted, List.of(), List.of());
     }
   }
@@ -164,9 +163,10 @@ final class ReplyPaths implements AutoCloseable {
     }
   }
 
-  /** Removes the routes from a namespace that stays. */
+  /** Removes the rules from a namespace that stays, after its overlay interface has gone. */
   void remove(String id, Path netns) throws IOException {
-    path(id).remove(netns);
+    forget(id);
+    path(id).update(netns, ReplyRoutes.none(), List.of(), List.of());
     forget(id);
   }
 

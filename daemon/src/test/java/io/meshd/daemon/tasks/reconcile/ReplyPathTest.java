@@ -11,6 +11,7 @@ import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
 import io.meshd.daemon.host.link.ReplyRoutes.Port;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.daemon.network.forwarding.PreservedPorts;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -182,6 +183,45 @@ class ReplyPathTest {
   }
 
   @Test
+  void repliesThroughNatReturnAlthoughTheTaskRoutesTheClientIntoATunnel() throws Exception {
+    connect();
+    shell("ip tuntap add vpn mode tun; ip link set vpn up; ip route add 203.0.113.0/24 dev vpn");
+    shell(
+        "nft 'table ip own { chain in { type nat hook prerouting priority -100; tcp dport 80 dnat to 172.18.0.3:81; }; }'");
+    update(routes(NODES, Set.of(new Port("tcp", 80)), true));
+    try (ServerSocket server = Netns.callIo(task, () -> new ServerSocket(81));
+        Socket _ = Netns.callIo(mesh, () -> connectFrom(CLIENT, 80));
+        Socket accepted = server.accept()) {
+      assertEquals(CLIENT, accepted.getInetAddress().getHostAddress());
+    }
+  }
+
+  @Test
+  void endpointLeavesTheRoutesOfAnotherAloneAndNewDaemonRemovesItsOwn() throws Exception {
+    connect();
+    update(routes(List.of(), UDP, false));
+    String before = ours();
+    Overlay second = new Overlay("172.18.0.3", List.of("172.18.0.0/16"), "172.18.0.1", null);
+    try (ReplyPath other = new ReplyPath(false, () -> {}, this::now);
+        ReplyPaths next = new ReplyPaths(new PreservedPorts(), () -> {})) {
+      for (Set<Port> ports : List.of(Set.<Port>of(), UDP)) {
+        other.update(
+            task,
+            new ReplyRoutes(second, null, List.of(), Set.of(), ports, false),
+            List.of(),
+            List.of());
+        assertEquals(before, ours());
+      }
+      next.remove("second", task);
+      assertEquals(before, ours());
+
+      shell("ip link delete eth1");
+      next.remove("first", task);
+    }
+    assertFalse(ours().contains("4789") || ours().contains("meshd"), ours());
+  }
+
+  @Test
   void changesOfTheTaskMakeARepairDue() throws Exception {
     connect();
     ReplyRoutes routes = routes(NODES, UDP, true);
@@ -232,7 +272,7 @@ class ReplyPathTest {
     ReplyRoutes none = routes(List.of(), Set.of(), managesNetwork);
     try (ServerSocket server =
             Netns.callIo(port == 80 ? task : outside, () -> new ServerSocket(80));
-        Socket client = Netns.callIo(mesh, () -> connectFromNode(port));
+        Socket client = Netns.callIo(mesh, () -> connectFrom("10.0.0.2", port));
         Socket accepted = server.accept()) {
       update(none);
       skippedNanos = TimeUnit.MINUTES.toNanos(1);
@@ -252,7 +292,8 @@ class ReplyPathTest {
     ReplyRoutes routes = routes(NODES, UDP, true);
     update(routes);
     String wanted = ours();
-    path.remove(task);
+    skippedNanos = TimeUnit.MINUTES.toNanos(1);
+    path.update(task, routes(List.of(), Set.of(), true), List.of(), List.of());
     ScratchNamespaces.ip(
         task,
         "route add 10.0.0.0/24 via 10.0.1.1 src 10.0.1.3 table 48",
@@ -278,9 +319,9 @@ class ReplyPathTest {
     assertEquals(wanted, ours());
   }
 
-  private static Socket connectFromNode(int port) throws IOException {
+  private static Socket connectFrom(String source, int port) throws IOException {
     Socket socket =
-        new Socket(InetAddress.ofLiteral("10.0.1.3"), port, InetAddress.ofLiteral("10.0.0.2"), 0);
+        new Socket(InetAddress.ofLiteral("10.0.1.3"), port, InetAddress.ofLiteral(source), 0);
     socket.setSoTimeout(LIMIT_MILLIS);
     return socket;
   }
