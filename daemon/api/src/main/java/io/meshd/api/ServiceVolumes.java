@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param moves those of the last week that have left data behind
  * @param held the slots that wait for their node rather than move; null from 0.8
  * @param newlyHeld whether the previous spec, if there is one, held none
+ * @param onlyFiles whether nothing but writable files holds its slots
  */
 public record ServiceVolumes(
     @JsonProperty("Names") List<String> names,
@@ -20,7 +21,8 @@ public record ServiceVolumes(
     @JsonProperty("Movable") boolean movable,
     @JsonProperty("Moves") List<Move> moves,
     @JsonProperty("Held") @Nullable List<Held> held,
-    @JsonProperty("NewlyHeld") boolean newlyHeld) {
+    @JsonProperty("NewlyHeld") boolean newlyHeld,
+    @JsonProperty("OnlyFiles") boolean onlyFiles) {
 
   /** A slot with data of its own, and the hostname and the ID of the node that has it. */
   public record Held(

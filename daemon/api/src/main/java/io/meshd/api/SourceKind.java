@@ -18,6 +18,8 @@ public enum SourceKind implements ApiEnum {
   NO_DATA,
   /** A network file system, or a volume of a plugin with global scope. */
   SHARED,
+  /** A regular file of the node. It holds a slot only while that mounts it writable. */
+  FILE,
   /** A directory or a device of the node, also if a volume of the local driver refers to it. */
   DIRECTORY,
   /** A volume of a plugin whose scope is not known to be global. */
@@ -54,7 +56,7 @@ public enum SourceKind implements ApiEnum {
 
   /** Whether the data is on one node only. */
   public boolean isLocal() {
-    return this == DIRECTORY || isNamedVolume();
+    return this == FILE || this == DIRECTORY || isNamedVolume();
   }
 
   /** Whether the source is a local volume that its name identifies, and that can be copied. */
@@ -66,7 +68,7 @@ public enum SourceKind implements ApiEnum {
   public MountData asMountData() {
     return switch (this) {
       case NO_DATA, SHARED -> MountData.NONE;
-      case DIRECTORY, PLUGIN -> MountData.POSSIBLY_LOCAL;
+      case FILE, DIRECTORY, PLUGIN -> MountData.POSSIBLY_LOCAL;
       case VOLUME -> MountData.LOCAL;
     };
   }

@@ -31,7 +31,7 @@ final class CurrentRole implements AutoCloseable {
   private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
   private final Peers peers;
-  private final SourceCheckCall sources;
+  
   private final ClusterClient nodes;
   private final NodeClient reader;
   private final PeriodicCheck leaderCheck;
@@ -54,11 +54,11 @@ final class CurrentRole implements AutoCloseable {
    *
    * @throws IOException in one sentence
    */
-  CurrentRole(NodeContext context, Factory factory, Peers peers, SourceCheckCall sources)
+  CurrentRole(NodeContext context, Factory factory, Peers peers)
       throws IOException, InterruptedException {
     this.context = context;
     this.peers = peers;
-    this.sources = sources;
+    
     role = factory.open(context);
     nodes = ClusterClient.ofNodes(role.credentials());
     nodes.useRoundTrips(peers.roundTrips()::to);
@@ -87,7 +87,7 @@ final class CurrentRole implements AutoCloseable {
     if (to instanceof ManagerRole manager) {
       manager.duties().setLivenessSource(this::livenessOf, this::answers);
       manager.duties().setKeyHolderSource(this::keyHoldingOf);
-      manager.duties().setSourceCheck(sources);
+      
     }
     to.useRoundTrips(peers.roundTrips()::to);
     to.subscribe(opened);

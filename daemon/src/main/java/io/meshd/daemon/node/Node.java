@@ -192,7 +192,7 @@ public final class Node implements AutoCloseable {
       NodeContext context = roleChanges.begin(identity);
       roles.listen(identity, context.credentials());
       CurrentRole role =
-          opened.add(new CurrentRole(context, factory, traffic.peers(), api.sourceCheck()));
+          opened.add(new CurrentRole(context, factory, traffic.peers()));
 
       // 3. The tasks, with those that an earlier daemon left running.
       NodeTasks tasks = opened.add(NodeTasks.of(config, traffic, api.mountedSockets(), role));

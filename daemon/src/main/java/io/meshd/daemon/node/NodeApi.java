@@ -206,9 +206,7 @@ final class NodeApi implements AutoCloseable {
     plainServers.open(address, dashboard::addToPlain);
   }
 
-  SourceCheckCall sourceCheck() {
-    return sourceCheck;
-  }
+  
 
   MountedSockets mountedSockets() {
     return mountedSockets;

@@ -41,7 +41,7 @@ final class RestoredData {
           .forEach(
               (slot, home) -> {
                 if (home.nodeId().equals(nodeId)) {
-                  for (SlotSource source : SlotSource.writtenAt(service, home)) {
+                  for (SlotSource source : SlotSource.writtenAt(service, slot, home)) {
                     problem(Source.of(source.on(service, slot, node)))
                         .ifPresent(
                             text -> absent.add("%s.%d: %s".formatted(service.name(), slot, text)));

@@ -5,12 +5,9 @@ import io.meshd.api.Containers;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.cluster.orchestrate.SourceChecks.Result;
-import io.meshd.daemon.cluster.orchestrate.SourceChecks.Verdict;
 import io.meshd.daemon.host.disk.TimedFileCalls;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.node.role.SourceCheckCache;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.container.SourceContents;
@@ -22,8 +19,20 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The call by which the leader asks a node whether the sources of some mounts have data. */
-final class SourceCheckCall implements SourceCheckCache.Asker {
+/** The call by which a manager asks a node whether the sources of some mounts have data. */
+final class SourceCheckCall {
+  enum Verdict {
+    /** Every source exists, and is not empty. */
+    PRESENT,
+    MISSING,
+    EMPTY,
+    /** The node cannot read a source. */
+    UNKNOWN
+  }
+
+  /** {@code detail}: the source that is missing or empty, or why the verdict is unknown. */
+  record Result(Verdict verdict, String detail) {}
+
   private static final NodeCall<Source[]> CALL =
       NodeCall.of(Routes.Access.MANAGERS, "sources", CommandFormat.HELD_SLOTS)
           .withJson(Source[].class);
@@ -40,16 +49,7 @@ final class SourceCheckCall implements SourceCheckCache.Asker {
     nodes.addTo(routes);
   }
 
-  @Override
-  public Result ask(NodeRecord node, List<Containers.Mount> mounts)
-      throws IOException, InterruptedException {
-    Source[] sources = mounts.stream().map(Source::of).toArray(Source[]::new);
-    Result result = nodes.ask(node, sources, NodeReader.LIMIT.plus(TimedFileCalls.LIMIT));
-    if (result == null || result.verdict() == null || result.detail() == null) {
-      throw new IOException("its response is invalid");
-    }
-    return result;
-  }
+  
 
   /** The result for the first source without data. */
   private Result check(Source @Nullable [] sources) {

@@ -173,8 +173,20 @@ public final class CommandFormat {
   /** Clusters that record the format of their log in the state. */
   public static final int RECORDED_FORMAT = 17;
 
+  /** Slots whose record has their own sources, and moves that rewrite a constraint. */
+  public static final int STORED_HOLDS = 18;
+
+  /** Nodes that report a mounted file as data. */
+  public static final int HELD_FILES = 18;
+
+  /** Nodes that list, check, copy and remove their volumes for a manager. */
+  public static final int VOLUME_CALLS = 18;
+
+  /** The end of a removed service's record, once somebody has removed its volume. */
+  public static final int FORGOTTEN_VOLUMES = 18;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = HELD_SLOTS;
+  public static final int CURRENT = STORED_HOLDS;
 
   /** The format of managers that announce none and of entries without a number. */
   public static final int FIRST = 1;

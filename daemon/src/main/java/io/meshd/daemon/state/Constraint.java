@@ -103,6 +103,50 @@ public record Constraint(String key, boolean equal, String value) {
         : placement.constraints();
   }
 
+  /** Whether a constraint can compare with that text. */
+  public static boolean isValue(String text) {
+    return VALUE.matcher(text).matches();
+  }
+
+  /** Whether this is {@code node.hostname ==} or {@code node.id ==}. */
+  public boolean namesNode() {
+    return equal && (key.equalsIgnoreCase("node.id") || key.equalsIgnoreCase("node.hostname"));
+  }
+
+  /** The constraint as written, or with that node if it {@linkplain #namesNode names} another. */
+  public static String pinnedTo(String text, NodeRecord node) {
+    Constraint constraint = parse(text);
+    if (!constraint.namesNode() || constraint.matches(node)) {
+      return text;
+    }
+    return text.substring(0, text.lastIndexOf(constraint.value))
+        + (constraint.key.equalsIgnoreCase("node.id") ? node.id() : node.hostname());
+  }
+
+  /** The spec with that node in each constraint that names one. The state machine calls this. */
+  public static Services.ServiceSpec pinnedTo(Services.ServiceSpec spec, NodeRecord node) {
+    Services.TaskSpec task = spec.taskTemplate();
+    Services.Placement old = task.placement();
+    if (old == null || old.constraints() == null) {
+      return spec;
+    }
+    Services.Placement placement =
+        new Services.Placement(
+            of(task).stream().map(text -> pinnedTo(text, node)).toList(),
+            old.preferences(),
+            old.maxReplicas(),
+            old.platforms());
+    return new Services.ServiceSpec(
+        spec.name(),
+        spec.labels(),
+        ServiceSpecs.with(task, placement, task.networks()),
+        spec.mode(),
+        spec.updateConfig(),
+        spec.rollbackConfig(),
+        spec.networks(),
+        spec.endpointSpec());
+  }
+
   /** Whether this excludes a removed node, of which only the ID and the hostname are known. */
   public boolean excludes(VolumeHome removed) {
     String actual =

@@ -23,6 +23,11 @@ import org.jspecify.annotations.Nullable;
  * @param hostname that of the node, which names it after its removal; null before log format 17
  * @param copies the hostnames of the nodes with an older or partial copy, by their IDs; null for
  *     none
+ * @param own the sources that the slot has written to as its own, as in its specs, each with the ID
+ *     of the node that has the data. One on another node than the home was left behind. Null for
+ *     none
+ * @param superseded by node ID, the volumes of which checked moves have made the present copy; null
+ *     for none
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record VolumeHome(
@@ -31,7 +36,9 @@ public record VolumeHome(
     @Nullable String releasedTask,
     @Nullable Map<String, String> mounts,
     @Nullable String hostname,
-    @Nullable Map<String, String> copies) {
+    @Nullable Map<String, String> copies,
+    @Nullable Map<String, String> own,
+    @Nullable Map<String, List<String>> superseded) {
 
   private static final Duration REPORTED = Duration.ofDays(7);
 
@@ -40,15 +47,28 @@ public record VolumeHome(
 
   /** The home of a slot that is not known to have run, such as an imported one. */
   public static VolumeHome on(String nodeId, @Nullable String hostname) {
-    return new VolumeHome(nodeId, Map.of(), null, null, hostname, null);
+    return new VolumeHome(nodeId, Map.of(), null, null, hostname, null, null, null);
   }
 
   /** The lowest {@link CommandFormat} that knows this record. */
   public int format() {
+    if (own != null || superseded != null) {
+      return CommandFormat.STORED_HOLDS;
+    }
     if (hostname != null || copies != null) {
       return CommandFormat.HELD_SLOTS;
     }
     return mounts == null ? CommandFormat.VOLUME_HOMES : CommandFormat.NODE_DATA;
+  }
+
+  /** {@link #own}, or an empty map. */
+  public Map<String, String> ownSources() {
+    return own == null ? Map.of() : own;
+  }
+
+  /** Whether the slot's data is a checked, newer copy of what that node has in the volume. */
+  public boolean superseded(String id, String volume) {
+    return superseded != null && superseded.getOrDefault(id, List.of()).contains(volume);
   }
 
   /** The entries of {@code left} from the last week. */
@@ -109,19 +129,22 @@ public record VolumeHome(
     NodeRecord node = node(state);
     return node == null
         ? this
-        : new VolumeHome(node.id(), left, releasedTask, mounts, node.hostname(), copies);
+        : new VolumeHome(node.id(), left, releasedTask, mounts, node.hostname(), copies, own, superseded);
   }
 
   /** Without what managers of that {@link CommandFormat} do not know. */
   public VolumeHome knownTo(int format) {
+    if (format >= CommandFormat.STORED_HOLDS) {
+      return this;
+    }
     return format >= CommandFormat.HELD_SLOTS
-        ? this
-        : new VolumeHome(nodeId, left, releasedTask, mounts, null, null);
+        ? new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, null, null)
+        : new VolumeHome(nodeId, left, releasedTask, mounts, null, null, null, null);
   }
 
   /** On another node, for a slot that leaves nothing behind. */
   public VolumeHome at(String id, ClusterState state) {
-    return new VolumeHome(id, Map.of(), null, mounts, state.hostname(id), copies);
+    return new VolumeHome(id, Map.of(), null, mounts, state.hostname(id), copies, own, null);
   }
 
   /** After a deliberate move, which ends the warnings of earlier ones too. */
@@ -130,7 +153,7 @@ public record VolumeHome(
     Map<String, String> old = copiesWith(nodeId, hostname, nodes);
     old.remove(id);
     old.values().remove(name);
-    return new VolumeHome(id, Map.of(), null, mounts, name, old.isEmpty() ? null : old);
+    return new VolumeHome(id, Map.of(), null, mounts, name, old.isEmpty() ? null : old, own, null);
   }
 
   /** After the slot has started on another node without its data. */
@@ -139,18 +162,34 @@ public record VolumeHome(
     recent.put(nodeId, Times.format(now));
     recent.remove(id);
     VolumeHome moved = movedTo(id, nodes);
-    return new VolumeHome(id, Map.copyOf(recent), null, mounts, moved.hostname, moved.copies);
+    return new VolumeHome(id, Map.copyOf(recent), null, mounts, moved.hostname, moved.copies, own, null);
   }
 
   /** After that move. Until it is done, its target has at most a partial copy. */
   public VolumeHome after(SlotMove move, Map<String, NodeRecord> nodes) {
     if (move.phase() != SlotMove.Phase.DONE) {
-      return new VolumeHome(
-          nodeId, left, releasedTask, mounts, hostname, copiesWith(move.to(), null, nodes));
+      Map<String, String> old = copiesWith(move.to(), null, nodes);
+      return new VolumeHome(nodeId, left, releasedTask, mounts, hostname, old, own, superseded);
     }
     VolumeHome moved = movedTo(move.to(), nodes);
     // Without a copy, the sources are whatever the target has.
     return move.volumes().isEmpty() ? moved.withMounts(null) : moved;
+  }
+
+  /** This home, to which a checked move has copied those volumes from {@code before}. */
+  public VolumeHome superseding(VolumeHome before, List<String> volumes) {
+    Map<String, List<String>> all = new TreeMap<>();
+    for (String id : oldCopies().keySet()) {
+      List<String> there =
+          volumes.stream()
+              .filter(volume -> id.equals(before.nodeId) || before.superseded(id, volume))
+              .toList();
+      if (!there.isEmpty()) {
+        all.put(id, there);
+      }
+    }
+    return new VolumeHome(
+        nodeId, left, releasedTask, mounts, hostname, copies, own, all.isEmpty() ? null : all);
   }
 
   private Map<String, String> copiesWith(
@@ -167,10 +206,15 @@ public record VolumeHome(
   }
 
   public VolumeHome released(String taskId) {
-    return new VolumeHome(nodeId, left, taskId, mounts, hostname, copies);
+    return new VolumeHome(nodeId, left, taskId, mounts, hostname, copies, own, superseded);
   }
 
   public VolumeHome withMounts(@Nullable Map<String, String> found) {
-    return new VolumeHome(nodeId, left, releasedTask, found, hostname, copies);
+    return new VolumeHome(nodeId, left, releasedTask, found, hostname, copies, own, superseded);
+  }
+
+  public VolumeHome withOwn(Map<String, String> sources) {
+    Map<String, String> stored = sources.isEmpty() ? null : sources;
+    return new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, stored, superseded);
   }
 }

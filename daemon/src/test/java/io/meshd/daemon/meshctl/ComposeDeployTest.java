@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -215,9 +214,9 @@ class ComposeDeployTest extends ComposeOnSimulation {
     meshctl("node update --label-add " + NODE_LABEL + "=data host2");
     compose(project).assertFails("host1, host2");
     meshctl("node update --label-rm " + NODE_LABEL + " host1");
-    compose(project).assertFails("host2 cannot confirm that data", "--no-copy s_db.1");
+    compose(project).assertFails("--no-copy s_db.1");
     assertEquals("1/0/0", spread("s_db"));
-    simulation.sources = (_, _) -> new SourceChecks.Result(SourceChecks.Verdict.PRESENT, "");
+    meshctl("service move --no-copy s_db host2");
     compose(project).assertPrints("tied to host2");
     assertEquals("0/1/0", spread("s_db"));
     meshctl("service rm s_db");

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
-import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
@@ -71,15 +70,7 @@ class HeldSlotsTest extends MeshctlOnSimulation {
         .nodeId();
   }
 
-  private void nodesWithData(String... hostnames) {
-    simulation.sources =
-        (node, _) ->
-            new SourceChecks.Result(
-                List.of(hostnames).contains(node.hostname())
-                    ? SourceChecks.Verdict.PRESENT
-                    : SourceChecks.Verdict.EMPTY,
-                "rows");
-  }
+  
 
   private void beginMove(String service, String to, String... volumes) {
     ServiceRecord record = machine.service(service);
@@ -231,62 +222,16 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     assertEquals(2, Collections.max(writers));
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-      node.hostname==host1 | host3 | rows is empty on host1
-      node.hostname!=host2 | host1 host3 | several other nodes have such data: host1, host3
-      node.hostname==typo | host1 | no other node is suitable
-      """)
-  void unconfirmedConstraintFailsTheUpdateAndKeepsTheTask(
-      String constraint, String nodes, String why) {
-    givenDatabase(VOLUME);
-    nodesWithData(nodes.split(" ", -1));
-    List<String> old = running("db");
-    run("service update --constraint-add " + constraint + " db").assertFails("paused", why);
-    pass(600);
-    assertEquals(old, running("db"));
-    machine.report(simulation.at(), TaskState.FAILED, old.getFirst());
-    pass(60);
-    assertEquals(HOME, spread("db"));
-  }
-
   @Test
-  void moveCompletesAnUpdateThatItsConstraintHasPaused() {
-    givenDatabase(VOLUME);
-    run("service update --constraint-add node.hostname==host1 db").assertFails("service move");
-    beginMove("db", "n1", "rows");
-    endMove(false);
-    assertEquals("1/0/0", spread("db"));
-    assertTrue(machine.service("db").updateIs(UpdateState.COMPLETED));
-  }
-
-  @Test
-  void confirmedConstraintMovesQuietlyButNeverBackToTheOldCopy() {
-    givenDatabase(VOLUME);
-    nodesWithData("host2", "host3");
-    assertEquals("", run("service update --constraint-add node.hostname!=host2 db").err());
-    assertEquals("0/0/1", spread("db"));
-    pass(30 * 86_400);
-    run("service update --constraint-rm node.hostname!=host2 --constraint-add node.hostname==host2 db")
-        .assertFails("host2 has only an old copy");
-    assertEquals("0/0/1", spread("db"));
-  }
-
-  @Test
-  void changedLabelLetsTheSlotWaitUntilTheNewNodeHasItsData() {
+  void changedLabelLetsTheSlotWait() {
     meshctl("node update --label-add db=yes host2");
     givenDatabase(VOLUME + " --constraint node.labels.db==yes");
-    nodesWithData();
     meshctl("node update --label-add db=yes host1");
     meshctl("node update --label-rm db host2");
-    pass(60);
-    assertTrue(error("db").matches(".*node host2.*rows is empty on host1.*"), error("db"));
+    pass(3600);
+    assertTrue(error("db").matches(".*node host2.*the constraints exclude it.*"), error("db"));
     assertTrue(findings().contains("db.1 is waiting for node host2"), findings());
-    nodesWithData("host1");
-    pass(10);
+    meshctl("service move --no-copy db host1");
     assertEquals("1/0/0", spread("db"));
   }
 
@@ -412,15 +357,14 @@ class HeldSlotsTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void renamedServiceIsHeldBeforeItHasRunAndKnowsTheOldCopies() {
+  void renamedServiceIsHeldBeforeItHasRun() {
     givenDatabase(VOLUME);
     beginMove("db", "n3");
     meshctl("node update --availability drain host3");
     meshctl("service rm db");
     givenService("renamed", VOLUME, "");
-    nodesWithData("host2");
-    change("renamed", "--constraint-add node.hostname==host2");
-    assertTrue(error("renamed").contains("host2 has only an old copy"), error("renamed"));
+    change("renamed", "--replicas 2");
+    assertTrue(error("renamed").contains("waiting for node host3"), error("renamed"));
   }
 
   @Test
@@ -502,13 +446,12 @@ class HeldSlotsTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void cancelledMoveRestartsTheTaskAndItsPartialCopyConfirmsNothing() {
+  void cancelledMoveRestartsTheTask() {
     givenDatabase(VOLUME);
     beginMove("db", "n3", "rows");
     endMove(true);
     assertEquals(HOME, spread("db"));
-    nodesWithData("host3");
-    run("service update --constraint-add node.hostname==host3 db").assertFails("old copy");
+    
   }
 
   @Test

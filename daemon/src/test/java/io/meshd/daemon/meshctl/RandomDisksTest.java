@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Containers;
 import io.meshd.api.TaskState;
-import io.meshd.daemon.cluster.orchestrate.SourceChecks;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
@@ -96,7 +95,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     HOSTS.forEach(host -> ids.put(host, host.replace("host", "n")));
     machine.machine().subscribe(this::observe);
     simulation.scripts = this::script;
-    simulation.sources = this::check;
+    
     command("swarm update --task-history-limit " + (1 + random.nextInt(3)));
     KINDS.forEach(kind -> create(kind, kind.name));
     pass(30);
@@ -375,12 +374,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     return TaskScript.parse(task.jobIteration() == null ? kindOf(task).script : "run=1s");
   }
 
-  private SourceChecks.Result check(NodeRecord node, List<Containers.Mount> mounts) {
-    String name = String.valueOf(mounts.getFirst().source());
-    boolean has = disks.has(name.equals("e") ? "/e" : name, node.hostname());
-    return new SourceChecks.Result(
-        has ? SourceChecks.Verdict.PRESENT : SourceChecks.Verdict.MISSING, name);
-  }
+  
 
   /** Each task of a service writes to its node's disk as soon as it runs. Jobs only check it. */
   private void observe(ClusterState state) {

@@ -119,7 +119,7 @@ record MountSettings(
     return switch (PlannedService.kind(volume)) {
       case SHARED -> false;
       // A volume in memory has no lasting data, but the project's services may share it.
-      case NO_DATA, DIRECTORY, VOLUME -> true;
+      case NO_DATA, FILE, DIRECTORY, VOLUME -> true;
       // If it already runs untied, its node has told the scheduler whether the plugin is local.
       case PLUGIN ->
           ProjectNode.wasTied(service.deployed)

@@ -97,7 +97,7 @@ final class SlotNodes {
     boolean own = isOwn(mount);
     return switch (SourceKind.of(mount)) {
       case NO_DATA, SHARED -> false;
-      case DIRECTORY -> own && !Boolean.TRUE.equals(mount.readOnly());
+      case FILE, DIRECTORY -> own && !Boolean.TRUE.equals(mount.readOnly());
       case PLUGIN -> own;
       case VOLUME -> true;
     };

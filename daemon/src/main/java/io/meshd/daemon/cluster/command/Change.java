@@ -79,6 +79,8 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.BeginMove c -> service("move", before, c.serviceId());
       case Command.EndMove c ->
           service(c.cancel() ? "cancel-move" : "finish-move", before, c.serviceId());
+      case Command.ForgetVolumes c ->
+          named("forget-volumes", "node", before.nodes(), NodeRecord::hostname, c.nodeId());
       case Command.RequestPulls c -> service("report", before, c.serviceId());
       case Command.ReportPull c -> service("report", before, c.result().serviceId());
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());

@@ -1,5 +1,8 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.volume.NodePins;
+import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -19,7 +22,8 @@ import java.util.stream.Stream;
 /**
  * Takes the idle slots of other services along when a held slot changes its node, if they use
  * nothing there but its volumes, and those that its move has copied. A backup job would otherwise
- * go on reading the old copy.
+ * go on reading the old copy. A slot that has written to them comes along only with a copy, or when
+ * the cluster's volume wait is over.
  */
 final class Companions {
   private Companions() {}
@@ -37,7 +41,7 @@ final class Companions {
     Set<String> volumes =
         Stream.concat(
                 copied.stream(),
-                SlotHold.ownSources(state, service, old).stream()
+                SlotHold.ownSources(state, service, slot, old).stream()
                     .filter(source -> source.kind().isNamedVolume())
                     .map(source -> source.nameOn(service, slot, from)))
             .collect(Collectors.toSet());
@@ -47,26 +51,40 @@ final class Companions {
     if (volumes.isEmpty() || to == null || !leads) {
       return List.of();
     }
+    boolean waitIsOver = move == null && (from == null || !from.up() || !from.runsContainers());
     List<Command> commands = new ArrayList<>();
     for (ServiceRecord other : new TreeMap<>(state.services()).values()) {
-      Map<Long, VolumeHome> homes = new TreeMap<>();
-      other
-          .homes()
+      new TreeMap<>(other.homes())
           .forEach(
               (number, home) -> {
-                List<SlotSource> sources = SlotSource.of(other, home);
-                if (!other.id().equals(service.id())
-                    && home.nodeId().equals(old.nodeId())
-                    && !sources.isEmpty()
-                    && sources.stream()
+                List<SlotSource> sources = SlotSource.of(other, number, home);
+                if (other.id().equals(service.id())
+                    || !home.nodeId().equals(old.nodeId())
+                    || sources.isEmpty()
+                    || !sources.stream()
                         .allMatch(source -> volumes.contains(source.nameOn(other, number, from)))
-                    && isIdle(state, other, number)) {
-                  homes.put(number, home.movedTo(to.id(), state.nodes()));
+                    || !isIdle(state, other, number)) {
+                  return;
                 }
+                OwnSources own = new OwnSources(other, number);
+                VolumeHome moved = home.movedTo(to.id(), state.nodes());
+                if (!copied.isEmpty()) {
+                  moved = own.afterCopy(home, moved, copied, state);
+                } else if (waitIsOver || sources.stream().noneMatch(SlotSource::hasData)) {
+                  moved = own.accepting(moved);
+                } else {
+                  return;
+                }
+                boolean repins =
+                    !copied.isEmpty() && NodePins.canRewrite(state, other, number, to.id());
+                commands.add(
+                    new Command.SetVolumeHomes(
+                        at,
+                        other.id(),
+                        Map.of(number, moved.knownTo(CommandFormat.agreed(state))),
+                        null,
+                        repins ? true : null));
               });
-      if (!homes.isEmpty()) {
-        commands.add(new Command.SetVolumeHomes(at, other.id(), homes));
-      }
     }
     return commands;
   }

@@ -51,7 +51,7 @@ final class Decisions {
   private final RemovedPorts removedPorts;
   private final RecentFailures failures;
   private final ServiceProblems problems;
-  private final SourceChecks sources;
+  
   private final RecordGroups<TaskRecord> tasksByService =
       new RecordGroups<>(task -> List.of(task.serviceId()));
   private final RecordGroups<TaskRecord> tasksByNode =
@@ -93,9 +93,7 @@ final class Decisions {
       TaskStarts starts,
       RemovedPorts removedPorts,
       RecentFailures failures,
-      ServiceProblems problems,
-      SourceChecks sources) {
-    this.sources = sources;
+      ServiceProblems problems) {
     this.ids = ids;
     this.starts = starts;
     this.removedPorts = removedPorts;
@@ -207,7 +205,6 @@ final class Decisions {
               picker,
               plan,
               starts,
-              sources,
               startOrder.obstacle(writers.state(), service))
           .reconcile(
               tasks.stream().filter(task -> task.desiredState() != TaskState.REMOVE).toList());
@@ -254,7 +251,9 @@ final class Decisions {
     if (!nodes.isEmpty() || known.networks() != state.networks()) {
       due.addAll(waitingForNodes);
     }
-    if (historyLimit(known.cluster()) != historyLimit(state.cluster())) {
+    // A new log format has more to record about the slots' data.
+    if (historyLimit(known.cluster()) != historyLimit(state.cluster())
+        || (!nodes.isEmpty() && CommandFormat.agreed(known) != CommandFormat.agreed(state))) {
       due.addAll(state.services().keySet());
     }
     known = state;

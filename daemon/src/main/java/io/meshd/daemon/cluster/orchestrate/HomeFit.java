@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FixedText;
@@ -16,11 +17,7 @@ import org.jspecify.annotations.Nullable;
  * data. The update fails instead, as for an image that {@link EarlyPulls} cannot get.
  */
 record HomeFit(
-    ClusterState state,
-    ServiceRecord service,
-    Plan plan,
-    NodePicker picker,
-    SlotPlacement placement,
+    VolumeWriters writers, ServiceRecord service, Plan plan, NodePicker picker,
     VolumeHomes homes) {
   /** The same deploy may be about to free the capacity or the port. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -29,6 +26,7 @@ record HomeFit(
 
   /** Why the slot's task must not stop now, or null. */
   @Nullable String obstacle(Slot slot) {
+    ClusterState state = writers.state();
     TaskRecord old = slot.live.size() == 1 ? slot.live.getFirst() : null;
     if (old == null
         || !old.status().started()
@@ -51,13 +49,9 @@ record HomeFit(
     return switch (hold.reason()) {
       case AT_HOME -> picker.obstacleInPlaceOf(old, service, home);
       case PAUSED -> "it is paused";
-      case EXCLUDED -> {
-        NewHome next = placement.newHome(slot, hold, service);
-        yield next.node() != null
-            ? null
-            : "the constraints exclude it, and %s; %s"
-                .formatted(next.why(), WaitingSlot.howToMove(service, slot.number, hold));
-      }
+      case EXCLUDED ->
+          "the constraints exclude it; " + WaitingSlot.howToMove(service, slot.number, hold);
+      case LEFT_BEHIND -> WaitingSlot.of(writers, service, slot.number, hold, null).error();
       default -> null;
     };
   }

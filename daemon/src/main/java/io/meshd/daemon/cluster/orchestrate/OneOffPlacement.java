@@ -103,9 +103,9 @@ public final class OneOffPlacement {
           .findAny()
           .orElseThrow(() -> Refusal.notFound("slot", service.name() + "." + which));
     }
-    List<SlotSource> sources = SlotSource.of(service, service.homes().get(used.first()));
+    List<SlotSource> sources = SlotSource.of(service, used.first(), service.homes().get(used.first()));
     if (used.size() > 1
-        && sources.stream().anyMatch(SlotSource::writable)
+        && sources.stream().anyMatch(SlotSource::hasData)
         && (sources.stream().anyMatch(SlotSource::own) || nodesOf(used).size() > 1)) {
       throw Refusal.invalid(
           "the replicas of service %1$s have different data: name one, such as %1$s.%2$d"
@@ -147,7 +147,7 @@ public final class OneOffPlacement {
               .formatted(name, hold.homes().getFirst().hostname(state)));
     }
     Place any = anywhere(slot, ofSlot);
-    if (SlotSource.of(service, null).stream().anyMatch(SlotSource::writable)
+    if (SlotSource.of(service, 1, null).stream().anyMatch(SlotSource::writable)
         && LocalVolumes.hasOtherNode(state, service, any.nodeId)) {
       throw Refusal.precondition(
           "%s has no data yet, and might not get the node on which the command writes: start it first, or constrain it to one node"

@@ -65,14 +65,13 @@ public final class Orchestrator {
       Proposer proposer,
       Consumer<StateListener> subscribe,
       InstantSource clock,
-      Ids ids,
-      SourceChecks sources) {
+      Ids ids) {
     this.proposer = proposer;
     this.clock = clock;
     TaskStarts starts = new TaskStarts();
     RemovedPorts removedPorts = new RemovedPorts();
     newDecisions =
-        () -> new Decisions(ids, starts, removedPorts, new RecentFailures(), problems, sources);
+        () -> new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
     subscribe.accept(starts);
     subscribe.accept(removedPorts);
     subscribe.accept(this::onState);

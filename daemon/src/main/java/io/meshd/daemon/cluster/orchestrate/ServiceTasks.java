@@ -71,7 +71,7 @@ final class ServiceTasks {
       NodePicker picker,
       Plan plan,
       TaskStarts starts,
-      SourceChecks sources,
+      
       StartOrder.@Nullable Obstacle awaitedService) {
     this.state = writers.state();
     this.service = service;
@@ -79,9 +79,9 @@ final class ServiceTasks {
     this.plan = plan;
     this.starts = starts;
     this.homes = new VolumeHomes(writers, service, plan);
-    this.placement = new SlotPlacement(writers, service, plan, picker, homes, sources);
+    this.placement = new SlotPlacement(writers, service, picker, homes);
     this.pulls = new EarlyPulls(state, service, plan, placement);
-    this.fit = new HomeFit(state, service, plan, picker, placement, homes);
+    this.fit = new HomeFit(writers, service, plan, picker, homes);
     this.slotBuilder = new SlotBuilder(state, service, plan, placement);
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
@@ -208,8 +208,7 @@ final class ServiceTasks {
       bySlot.putIfAbsent(kept.slot(), new Slot(kept.slot(), "", List.of()));
     }
     if (homes.hold() && !SlotAddresses.isUsedBy(service.spec())) {
-      service.homes().keySet().stream()
-          .sorted()
+      homes.slotsWithHomes().stream()
           .filter(number -> !bySlot.containsKey(number))
           .limit(Math.max(0, now - bySlot.size()))
           .toList()

@@ -29,10 +29,10 @@ final class SlotPlacement {
   private final VolumeWriters writers;
   private final ClusterState state;
   private final ServiceRecord service;
-  private final Plan plan;
+  
   private final NodePicker picker;
   private final VolumeHomes homes;
-  private final SourceChecks sources;
+  
 
   /** The nodes that can take a new task; found when the first rejected one needs them. */
   private @Nullable List<String> suitable;
@@ -40,17 +40,14 @@ final class SlotPlacement {
   SlotPlacement(
       VolumeWriters writers,
       ServiceRecord service,
-      Plan plan,
-      NodePicker picker,
-      VolumeHomes homes,
-      SourceChecks sources) {
+      NodePicker picker, VolumeHomes homes) {
     this.writers = writers;
     this.state = writers.state();
     this.service = service;
-    this.plan = plan;
+    
     this.picker = picker;
     this.homes = homes;
-    this.sources = sources;
+    
   }
 
   /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set)}. */
@@ -84,11 +81,7 @@ final class SlotPlacement {
       Slot slot, SlotHold hold, ServiceRecord version, Services.TaskSpec task) {
     NodeRecord node = hold.requiredNode(state);
     String detail = null;
-    if (hold.reason() == SlotHold.Reason.EXCLUDED) {
-      NewHome next = newHome(slot, hold, version);
-      node = next.node();
-      detail = next.why();
-    }
+    
     if (node != null) {
       NodePicker.Choice there = picker.pick(version, task, node);
       if (!there.nodeId().isEmpty()) {
@@ -99,11 +92,7 @@ final class SlotPlacement {
     return picker.postpone(WaitingSlot.of(writers, service, slot.number, hold, detail).error());
   }
 
-  /** Where a held slot may go whose node the constraints of that version exclude. */
-  NewHome newHome(Slot slot, SlotHold hold, ServiceRecord version) {
-    List<NodeRecord> candidates = picker.forReplacementOf(version, slot.lastPlaced());
-    return NewHome.find(writers, version, slot.number, hold, candidates, sources, plan);
-  }
+  
 
   /** See {@link VolumeHomes#startsFirst}. */
   boolean startsFirst(Slot slot) {
@@ -141,10 +130,7 @@ final class SlotPlacement {
     picker.watchEverything();
     SlotHold hold = homes.of(slot);
     if (!hold.mayLeave()) {
-      boolean excluded = hold.reason() == SlotHold.Reason.EXCLUDED;
-      return Stream.ofNullable(
-              excluded ? newHome(slot, hold, service).node() : hold.requiredNode(state))
-          .toList();
+      return Stream.ofNullable(hold.requiredNode(state)).toList();
     }
     List<NodeRecord> found =
         ServiceSpecs.global(service.spec()) ? List.of() : picker.forReplacementOf(service, old);

@@ -1,5 +1,9 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import java.util.TreeSet;
+import java.util.Set;
+import io.meshd.daemon.state.volume.NodePins;
+import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
@@ -60,16 +64,32 @@ final class VolumeHomes {
   }
 
   /**
-   * The order of removal if slots are {@link #hold held}: those that have neither a task nor a
-   * volume to return to, then the highest. A restart at that moment must not decide whose data
-   * stays.
+   * The order of removal if slots are {@link #hold held}: those without data of their own, first
+   * of all if they have neither a task nor a volume to return to, then the highest. A restart at that
+   * moment must not decide whose data stays.
    */
   List<Slot> removalOrder(Collection<Slot> slots) {
     return slots.stream()
         .sorted(
-            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || hasDataToReturnTo(slot))
+            Comparator.<Slot, Boolean>comparing(slot -> hasOwnData(slot.number, present(slot)))
+                .thenComparing(slot -> slot.running() || hasDataToReturnTo(slot))
                 .thenComparingLong(slot -> -slot.number))
         .toList();
+  }
+
+  /** The slots with a stored home, in the order in which a growing service gets them back. */
+  List<Long> slotsWithHomes() {
+    return service.homes().keySet().stream()
+        .sorted(
+            Comparator.<Long, Boolean>comparing(one -> !hasOwnData(one, service.homes().get(one)))
+                .thenComparing(Comparator.naturalOrder()))
+        .toList();
+  }
+
+  /** Goes by the record, because the spec would count every slot as the only one at 1 replica. */
+  private boolean hasOwnData(long number, @Nullable VolumeHome home) {
+    return home != null
+        && SlotSource.of(service, number, home).stream().anyMatch(one -> one.writtenOn() != null);
   }
 
   private boolean hasDataToReturnTo(Slot slot) {
@@ -117,32 +137,80 @@ final class VolumeHomes {
   /** Stores the homes that have changed, and removes the moves that have ended. */
   void record(Map<Long, Slot> slots) {
     Map<Long, VolumeHome> changed = new TreeMap<>();
-    for (Slot slot : slots.values()) {
+    Set<Long> numbers = new TreeSet<>(slots.keySet());
+    // A slot without tasks may have a record of 0.9, which lacks its own sources.
+    numbers.addAll(applies ? service.homes().keySet() : Set.of());
+    for (long number : numbers) {
+      Slot slot = slot(slots, number);
       VolumeHome home = applies && changed.size() < MAX_CHANGES ? present(slot) : null;
+      home = home == null ? null : withWrites(slot, home, slots);
       if (home != null && isWorthStoring(slot, home)) {
-        changed.put(slot.number, home);
+        changed.put(number, home);
       }
     }
-    List<String> settled = new ArrayList<>();
+    String at = Times.format(plan.now());
     new TreeMap<>(service.moves())
         .forEach(
             (number, move) -> {
-              Slot slot = slots.getOrDefault(number, new Slot(number, "", List.of()));
-              if (hasEnded(move, slot)) {
-                VolumeHome home =
-                    Objects.requireNonNullElse(present(slot), VolumeHome.on("", null));
-                changed.put(number, home.after(move, state.nodes()));
-                settled.add(move.id());
+              if (hasEnded(move, slot(slots, number))) {
+                changed.remove(number);
+                settle(slot(slots, number), move, at);
               }
             });
-    if (changed.isEmpty()) {
-      return;
+    if (!changed.isEmpty()) {
+      changed.forEach(
+          (number, home) -> Companions.follow(state, service, number, home, at).forEach(plan::add));
+      plan.add(new Command.SetVolumeHomes(at, service.id(), changed));
     }
-    String at = Times.format(plan.now());
-    changed.forEach(
-        (number, home) -> Companions.follow(state, service, number, home, at).forEach(plan::add));
+  }
+
+  private static Slot slot(Map<Long, Slot> slots, long number) {
+    return Objects.requireNonNullElseGet(slots.get(number), () -> new Slot(number, "", List.of()));
+  }
+
+  private void settle(Slot slot, SlotMove move, String at) {
+    VolumeHome before = Objects.requireNonNullElse(present(slot), VolumeHome.on("", null));
+    VolumeHome home =
+        new OwnSources(service, slot.number)
+            .afterMove(before, move, state)
+            .knownTo(CommandFormat.agreed(state));
+    boolean repins =
+        move.phase() == SlotMove.Phase.DONE
+            && NodePins.canRewrite(state, service, slot.number, move.to());
+    Companions.follow(state, service, slot.number, home, at).forEach(plan::add);
     plan.add(
-        new Command.SetVolumeHomes(at, service.id(), changed, settled.isEmpty() ? null : settled));
+        new Command.SetVolumeHomes(
+            at, service.id(), Map.of(slot.number, home), List.of(move.id()), repins ? true : null));
+  }
+
+  /** Adds the sources of the slot's last task there, whose spec may be outdated, and the service's. */
+  private VolumeHome withWrites(Slot slot, VolumeHome home, Map<Long, Slot> slots) {
+    if (CommandFormat.agreed(state) < CommandFormat.STORED_HOLDS || home.nodeId().isEmpty()) {
+      return home;
+    }
+    boolean alone = isAlone(slot, slots);
+    VolumeHome written = home;
+    for (TaskRecord task : slot.tasks) {
+      if (task.nodeId().equals(home.nodeId()) && task.wanted() && mayHaveWritten(task)) {
+        written = new OwnSources(service.asOf(task), slot.number).afterWrites(written, alone);
+      }
+    }
+    return new OwnSources(service, slot.number).afterWrites(written, alone);
+  }
+
+  /** False while the service shrinks, and for each of several slots that were scaled to 0. */
+  private boolean isAlone(Slot slot, Map<Long, Slot> slots) {
+    if (ServiceSpecs.replicas(service.spec()) > 1) {
+      return false;
+    }
+    List<Long> wanted =
+        slots.values().stream()
+            .filter(one -> one.tasks.stream().anyMatch(TaskRecord::wanted))
+            .map(one -> one.number)
+            .toList();
+    return wanted.isEmpty()
+        ? service.homes().keySet().stream().allMatch(number -> number == slot.number)
+        : wanted.equals(List.of(slot.number));
   }
 
   /** The home of a removed service stays unstored while it is in dispute. */
@@ -213,7 +281,7 @@ final class VolumeHomes {
     return writers == null || writers.hostname() == null || mounts.isEmpty()
         ? null
         : new VolumeHome(
-            writers.nodeId(), Map.of(), null, mounts, writers.hostname(), writers.copies());
+            writers.nodeId(), Map.of(), null, mounts, writers.hostname(), writers.copies(), null, null);
   }
 
   /** The home of a slot whose task runs on another node. */
@@ -227,12 +295,8 @@ final class VolumeHomes {
       // The spec has dropped its local sources, and a rollback has to find them.
       return home.withMounts(RecordedMounts.after(home.mounts(), running));
     }
-    SlotHold before = SlotHold.of(cluster, service, slot.number, home, List.of(), plan.now());
-    VolumeHome moved =
-        before.reason() == SlotHold.Reason.EXCLUDED
-            ? home.movedTo(running.nodeId(), state.nodes())
-            : home.leftFor(running.nodeId(), state.nodes(), plan.now());
-    return moved.withMounts(there);
+    return new OwnSources(service.asOf(running), slot.number)
+        .accepting(home.leftFor(running.nodeId(), state.nodes(), plan.now()).withMounts(there));
   }
 
   private static boolean mayHaveWritten(TaskRecord task) {

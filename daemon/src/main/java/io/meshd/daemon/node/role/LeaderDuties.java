@@ -22,7 +22,7 @@ public final class LeaderDuties {
   private final Orchestrator orchestrator;
   private final AuthorityRotation rotation;
   private final TermKeeper terms;
-  private final SourceCheckCache sources = new SourceCheckCache(System::nanoTime);
+  
 
   LeaderDuties(ClusterRole role, ReplicatedLog log, StateMachine machine, Proposer proposer) {
     OpenParts parts = role.parts;
@@ -33,7 +33,7 @@ public final class LeaderDuties {
     terms = parts.add(new TermKeeper(role::proposer), TermKeeper::start);
     orchestrator =
         new Orchestrator(
-            proposer, machine::subscribe, InstantSource.system(), Ids.random(), sources);
+            proposer, machine::subscribe, InstantSource.system(), Ids.random());
     parts.add(orchestrator::stop, _ -> log.onRole(this::onRole));
     machine.subscribe(rotation);
     machine.subscribe(parts.add(new RoleKeeper(log, machine::state), RoleKeeper::start));
@@ -62,10 +62,7 @@ public final class LeaderDuties {
     liveness.useProber(prober);
   }
 
-  /** Sets how the leader asks a node whether it has a slot's data. */
-  public void setSourceCheck(SourceCheckCache.Asker nodes) {
-    sources.use(nodes);
-  }
+  
 
   void useRoundTrips(Function<String, RoundTrip> byNodeId) {
     liveness.useRoundTrips(byNodeId);

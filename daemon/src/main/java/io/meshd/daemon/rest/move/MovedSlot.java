@@ -87,13 +87,13 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
   }
 
   List<SlotSource> sources() {
-    return SlotSource.of(service, home());
+    return SlotSource.of(service, number, home());
   }
 
   /** The sources that the slot writes and that hold it. */
   List<SlotSource> ownSources() {
     VolumeHome home = home();
-    return home == null ? List.of() : SlotHold.ownSources(state, service, home);
+    return home == null ? List.of() : SlotHold.ownSources(state, service, number, home);
   }
 
   List<String> names(List<SlotSource> sources, NodeRecord node) {

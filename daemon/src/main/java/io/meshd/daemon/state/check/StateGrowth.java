@@ -209,7 +209,7 @@ public final class StateGrowth {
       // At most one entry's size for each node or task, and needed to repair a full cluster.
       case Command.UpsertNode _, Command.DescribeNode _, Command.ReportTasks _ -> 0;
       case Command.SetVolumeHomes _, Command.RequestPulls _, Command.ReportPull _ -> 0;
-      case Command.BeginMove _, Command.EndMove _ -> 0;
+      case Command.BeginMove _, Command.EndMove _, Command.ForgetVolumes _ -> 0;
       // The cluster's own record, which has the limit, and a backup of any size.
       case Command.InitCluster _,
           Command.UpdateCluster _,

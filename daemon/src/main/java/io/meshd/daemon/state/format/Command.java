@@ -87,6 +87,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.ReportPull.class, name = "report-pull"),
   @JsonSubTypes.Type(value = Command.BeginMove.class, name = "begin-move"),
   @JsonSubTypes.Type(value = Command.EndMove.class, name = "end-move"),
+  @JsonSubTypes.Type(value = Command.ForgetVolumes.class, name = "forget-volumes"),
   @JsonSubTypes.Type(value = Command.CreateOneOff.class, name = "create-one-off"),
 })
 public sealed interface Command {
@@ -373,25 +374,39 @@ public sealed interface Command {
    * @param homes by slot; other slots keep theirs
    * @param settledMoves the IDs of ended moves, which these homes take into account, and which are
    *     removed; null for none
+   * @param repin true if a person has moved these slots, so that constraints which name a node are
+   *     to name their new one; otherwise null
    */
   record SetVolumeHomes(
       String at,
       String serviceId,
       Map<Long, VolumeHome> homes,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> settledMoves)
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> settledMoves,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean repin)
       implements Command {
 
     public SetVolumeHomes(String at, String serviceId, Map<Long, VolumeHome> homes) {
-      this(at, serviceId, homes, null);
+      this(at, serviceId, homes, null, null);
     }
 
     @Override
     public int format() {
+      if (repin != null) {
+        return CommandFormat.STORED_HOLDS;
+      }
       return homes.values().stream()
           .map(VolumeHome::format)
           .reduce(
               settledMoves == null ? CommandFormat.VOLUME_HOMES : CommandFormat.HELD_SLOTS,
               Math::max);
+    }
+  }
+
+  /** Somebody has removed these volumes from the node, so no new service is to look there. */
+  record ForgetVolumes(String at, String nodeId, List<String> volumeNames) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.FORGOTTEN_VOLUMES;
     }
   }
 

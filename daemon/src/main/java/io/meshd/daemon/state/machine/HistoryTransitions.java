@@ -91,6 +91,7 @@ final class HistoryTransitions {
           Command.SetNodeStatus _,
           Command.SetUpdateStatus _,
           Command.SetVolumeHomes _,
+          Command.ForgetVolumes _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.CreateTasks _,

@@ -1,5 +1,10 @@
 package io.meshd.daemon.state.machine;
 
+import java.util.Objects;
+import io.meshd.daemon.state.volume.RemovedVolumes;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Constraint;
+import io.meshd.api.Services;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
@@ -12,7 +17,7 @@ import java.util.Map;
 
 /**
  * Applies the commands that record where a service's volumes and images are. They leave its version
- * as it is, so that a client's concurrent update is not out of sequence.
+ * as it is unless they change its spec, so that a client's concurrent update is not out of sequence.
  */
 final class PlacementTransitions {
   private PlacementTransitions() {}
@@ -30,7 +35,31 @@ final class PlacementTransitions {
         moves.values().removeIf(move -> settled.contains(move.id()));
         edit.slotMoves = moves.isEmpty() ? null : Map.copyOf(moves);
       }
-      draft.services = draft.services.plus(service.id(), edit.build());
+      boolean repinned = command.repin() != null && repin(draft, service, command.homes(), edit);
+      draft.services =
+          draft.services.plus(service.id(), repinned ? edit.build(draft) : edit.build());
+    }
+    return "";
+  }
+
+  /** Lets the stored specs name the node of the moved slots. Returns whether one has changed. */
+  private static boolean repin(
+      Draft draft, ServiceRecord service, Map<Long, VolumeHome> moved, ServiceRecord.Edit edit) {
+    List<String> targets = moved.values().stream().map(VolumeHome::nodeId).distinct().toList();
+    NodeRecord target = targets.size() == 1 ? draft.nodes.get(targets.getFirst()) : null;
+    if (target == null) {
+      return false;
+    }
+    Services.ServiceSpec previous = service.previousSpec();
+    edit.spec = Constraint.pinnedTo(service.spec(), target);
+    edit.previousSpec = previous == null ? null : Constraint.pinnedTo(previous, target);
+    return !edit.spec.equals(service.spec()) || !Objects.equals(edit.previousSpec, previous);
+  }
+
+  static String forgetVolumes(Draft draft, Command.ForgetVolumes command) {
+    NodeRecord node = draft.nodes.get(command.nodeId());
+    if (node != null) {
+      draft.nodes = draft.nodes.plus(node.id(), RemovedVolumes.without(node, command.volumeNames()));
     }
     return "";
   }

@@ -80,6 +80,7 @@ public final class RuleSupport {
           Command.SetVolumeHomes _,
           Command.BeginMove _,
           Command.EndMove _,
+          Command.ForgetVolumes _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.RemoveService _,

@@ -70,6 +70,7 @@ final class Transitions {
       case Command.SetVolumeHomes c -> PlacementTransitions.setHomes(draft, c);
       case Command.BeginMove c -> PlacementTransitions.beginMove(draft, c);
       case Command.EndMove c -> PlacementTransitions.endMove(draft, c);
+      case Command.ForgetVolumes c -> PlacementTransitions.forgetVolumes(draft, c);
       case Command.RequestPulls c -> PlacementTransitions.requestPulls(draft, c);
       case Command.ReportPull c -> PlacementTransitions.reportPull(draft, c);
       case Command.RemoveService c -> ServiceTransitions.remove(draft, c);

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.api.SourceKind;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
@@ -23,27 +24,32 @@ public final class LocalVolumes {
 
   /** Whether the leader records where the service's slots run. */
   public static boolean areTracked(ServiceRecord service) {
+    boolean hasOwnData = service.homes().values().stream().anyMatch(home -> home.own() != null);
     return !ServiceSpecs.global(service.spec())
         && !DisposableData.isSet(service.spec().labels())
         && ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
             .anyMatch(
                 mount ->
                     SlotSource.isStorage(mount)
-                        && (!SocketPaths.isBind(mount) || SlotSource.isOwn(service, mount)));
+                        && (hasOwnData || !SocketPaths.isBind(mount) || SlotSource.isOwn(service, mount)));
   }
 
-  /** The local volumes and directories to which any slot writes. They may be templates. */
+  /** The local sources in which any slot has data. They may be templates. */
   public static List<String> names(ServiceRecord service) {
-    Stream<SlotSource> sources =
-        service.homes().isEmpty()
-            ? SlotSource.of(service, null).stream()
-            : new TreeMap<>(service.homes())
-                .values().stream().flatMap(home -> SlotSource.of(service, home).stream());
-    return sources
-        .filter(SlotSource::writable)
+    return sources(service)
         .map(source -> String.valueOf(source.mount().source()))
         .distinct()
         .toList();
+  }
+
+  private static Stream<SlotSource> sources(ServiceRecord service) {
+    Stream<SlotSource> all =
+        service.homes().isEmpty()
+            ? SlotSource.of(service, 1, null).stream()
+            : new TreeMap<>(service.homes())
+                .entrySet().stream()
+                    .flatMap(home -> SlotSource.of(service, home.getKey(), home.getValue()).stream());
+    return all.filter(SlotSource::hasData);
   }
 
   /** What users are told; null for a service that writes no local data, or is global. */
@@ -65,7 +71,7 @@ public final class LocalVolumes {
                           moves.add(
                               new ServiceVolumes.Move(
                                   slot, home.hostnameOfCopy(state, from), node, at)));
-              if (!SlotHold.ownSources(state, service, home).isEmpty()) {
+              if (!SlotHold.ownSources(state, service, slot, home).isEmpty()) {
                 held.add(new ServiceVolumes.Held(slot, node, home.nodeId()));
               }
             });
@@ -81,15 +87,21 @@ public final class LocalVolumes {
         isMovable(state, service),
         moves,
         held,
-        !held.isEmpty() && !wasHeld(state, service));
+        !held.isEmpty() && !wasHeld(state, service),
+        !held.isEmpty() && sources(service).allMatch(one -> one.kind() == SourceKind.FILE));
   }
 
   /** Whether the previous spec held a slot too. */
   private static boolean wasHeld(ClusterState state, ServiceRecord service) {
     Services.ServiceSpec previous = service.previousSpec();
     return previous != null
-        && service.homes().values().stream()
-            .anyMatch(home -> !SlotHold.ownSources(state, service.with(previous), home).isEmpty());
+        && service.homes().entrySet().stream()
+            .flatMap(
+                home ->
+                    SlotHold.ownSources(state, service.with(previous), home.getKey(), home.getValue())
+                        .stream())
+            .findAny()
+            .isPresent();
   }
 
   /** Whether the placement leaves a task another node, whatever the nodes' present status. */
@@ -106,6 +118,16 @@ public final class LocalVolumes {
   /** Whether the constraints allow a node other than that one. */
   public static boolean hasOtherNode(ClusterState state, ServiceRecord service, String nodeId) {
     return allowedNodes(state, service).anyMatch(node -> !node.id().equals(nodeId));
+  }
+
+  /** The same after a move, which may rewrite the constraints that name a node. */
+  static boolean canMoveFrom(ClusterState state, ServiceRecord service, String nodeId) {
+    return state.presentNodes().stream()
+        .filter(node -> !node.id().equals(nodeId))
+        .anyMatch(
+            node ->
+                Constraint.allMatch(
+                    Constraint.of(Constraint.pinnedTo(service.spec(), node).taskTemplate()), node));
   }
 
   private static Stream<NodeRecord> allowedNodes(ClusterState state, ServiceRecord service) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.api.Services;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
@@ -66,6 +67,10 @@ public final class RemovedVolumes {
           : new Entry(parts[0], left, keeper.id(), keeper.hostname());
     }
 
+    boolean isOn(String id) {
+      return left == null && nodeId.equals(id);
+    }
+
     String text(NodeRecord keeper) {
       return key
           + (left == null ? "" : LEFT + left)
@@ -82,13 +87,39 @@ public final class RemovedVolumes {
   /** The home that the slot had with one of its sources, or null. */
   @Nullable VolumeHome find(ServiceRecord service, long slot) {
     for (SlotSource source :
-        byKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, null)) {
-      List<VolumeHome> homes = homes(slotKey(service, slot, source.mount()));
+        byKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, slot, null)) {
+      String gone = goneKey(source.nameOn(service, slot, null));
+      List<VolumeHome> homes =
+          homes(slotKey(service, slot, source.mount())).stream()
+              .filter(home -> byKey.get(gone).stream().noneMatch(one -> one.isOn(home.nodeId())))
+              .toList();
       if (!homes.isEmpty()) {
         return homes.getFirst();
       }
     }
     return null;
+  }
+
+  /** Whether a removed service has last written to that volume on that node. */
+  public static boolean isRemembered(ClusterState state, String nodeId, String volume) {
+    NodeRecord node = state.nodes().get(nodeId);
+    String key = volumeKey(volume);
+    return node != null && of(node).stream().anyMatch(one -> one.key.equals(key) && one.isOn(nodeId));
+  }
+
+  /**
+   * The node after somebody has removed those volumes from it. The entries of slots cannot be found
+   * by a volume's name, so the volume's own entry gives way to one that cancels them.
+   */
+  public static NodeRecord without(NodeRecord node, List<String> volumes) {
+    List<Entry> entries = new ArrayList<>(of(node));
+    for (String volume : volumes) {
+      String key = volumeKey(volume);
+      if (entries.removeIf(one -> one.key.equals(key) && one.isOn(node.id()))) {
+        entries.add(new Entry(goneKey(volume), null, node.id(), node.hostname()));
+      }
+    }
+    return entries.isEmpty() ? node : with(node, entries, LIMIT);
   }
 
   /** Where removed services have last written to that volume. */
@@ -116,7 +147,7 @@ public final class RemovedVolumes {
                     null,
                     null,
                     entry.hostname,
-                    copies.isEmpty() ? null : copies))
+                    copies.isEmpty() ? null : copies, null, null))
         .toList();
   }
 
@@ -152,28 +183,31 @@ public final class RemovedVolumes {
     Map<String, VolumeHome> bySlot = new LinkedHashMap<>();
     ListMultimap<String, VolumeHome> byVolume =
         MultimapBuilder.linkedHashKeys().arrayListValues().build();
+    ListMultimap<String, String> revived = ArrayListMultimap.create();
     new TreeMap<>(service.homes())
         .descendingMap()
         .forEach(
-            (slot, stored) -> {
-              SlotMove move = service.moves().get(slot);
-              VolumeHome home = move == null ? stored : stored.after(move, nodes);
-              for (Containers.Mount mount : remembered(service, home, byVolumeToo)) {
-                bySlot.put(slotKey(service, slot, mount), home);
-                if (byVolumeToo && isWrittenVolume(mount, home)) {
-                  NodeRecord node = nodes.get(home.nodeId());
-                  String name = TaskTemplates.fill(mount, service, slot, node).source();
-                  byVolume.put(volumeKey(String.valueOf(name)), home);
-                }
-              }
-            });
+            (slot, stored) ->
+                homesOfMounts(service, slot, stored, nodes, byVolumeToo)
+                    .forEach(
+                        (mount, home) -> {
+                          NodeRecord node = nodes.get(home.nodeId());
+                          String name =
+                              String.valueOf(TaskTemplates.fill(mount, service, slot, node).source());
+                          bySlot.put(slotKey(service, slot, mount), home);
+                          if (byVolumeToo && isWrittenVolume(mount, home)) {
+                            byVolume.put(volumeKey(name), home);
+                            revived.put(goneKey(name), home.nodeId());
+                          }
+                        }));
     String keeper = byVolumeToo ? keeper(nodes).map(NodeRecord::id).orElse("") : "";
     List<NodeRecord> changed = new ArrayList<>();
     for (NodeRecord node : bySlot.isEmpty() ? List.<NodeRecord>of() : nodes.values()) {
       Predicate<Entry> isHere =
           entry -> node.id().equals(nodes.containsKey(entry.nodeId) ? entry.nodeId : keeper);
       List<Entry> entries = new ArrayList<>(of(node));
-      entries.removeIf(entry -> bySlot.containsKey(entry.key));
+      entries.removeIf(
+          entry -> bySlot.containsKey(entry.key) || revived.containsEntry(entry.key, entry.nodeId));
       bySlot.forEach(
           (key, home) -> entries(key, List.of(home), nodes).filter(isHere).forEach(entries::add));
       // Another service may have a volume of that name elsewhere, so other nodes keep their entry.
@@ -194,6 +228,54 @@ public final class RemovedVolumes {
       }
     }
     return changed;
+  }
+
+  /** Where the slot has the data of each mount, also of those that only a rollback would use. */
+  private static Map<Containers.Mount, VolumeHome> homesOfMounts(
+      ServiceRecord service,
+      long slot,
+      VolumeHome stored,
+      Map<String, NodeRecord> nodes,
+      boolean sourceKinds) {
+    Map<Containers.Mount, VolumeHome> homes = new LinkedHashMap<>();
+    Services.ServiceSpec previous = service.previousSpec();
+    for (Containers.Mount mount :
+        previous == null || DisposableData.isSet(service.spec().labels())
+            ? List.<Containers.Mount>of()
+            : ServiceSpecs.mounts(previous.taskTemplate())) {
+      String id = stored.ownSources().get(String.valueOf(mount.source()));
+      if (id != null && !isMounted(service, mount)) {
+        homes.put(mount, ownHome(stored, mount, id));
+      }
+    }
+    SlotMove move = service.moves().get(slot);
+    VolumeHome home = move == null ? stored : stored.after(move, nodes);
+    for (Containers.Mount mount : remembered(service, home, sourceKinds)) {
+      String id = stored.ownSources().getOrDefault(String.valueOf(mount.source()), stored.nodeId());
+      boolean stayed =
+          !id.equals(stored.nodeId()) && (move == null || move.phase() != SlotMove.Phase.DONE);
+      homes.put(mount, stayed ? ownHome(stored, mount, id) : home);
+    }
+    return homes;
+  }
+
+  private static boolean isMounted(ServiceRecord service, Containers.Mount mount) {
+    return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
+        .anyMatch(other -> Objects.equals(other.source(), mount.source()));
+  }
+
+  private static VolumeHome ownHome(VolumeHome stored, Containers.Mount mount, String nodeId) {
+    String hostname =
+        nodeId.equals(stored.nodeId()) ? stored.hostname() : stored.oldCopies().get(nodeId);
+    return VolumeHome.on(nodeId, hostname).withOwn(Map.of(String.valueOf(mount.source()), nodeId));
+  }
+
+  private static boolean isOwn(ServiceRecord service, Containers.Mount mount, VolumeHome home) {
+    return SlotSource.isOwn(service, mount) || isRecorded(mount, home);
+  }
+
+  private static boolean isRecorded(Containers.Mount mount, VolumeHome home) {
+    return home.ownSources().containsKey(String.valueOf(mount.source()));
   }
 
   /** One entry for each node that is among those homes, or has an old copy of one. */
@@ -234,7 +316,7 @@ public final class RemovedVolumes {
     return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
         .filter(mount -> !DisposableData.isSet(service.spec().labels()))
         .filter(SlotSource::isStorage)
-        .filter(mount -> !SocketPaths.isBind(mount) || SlotSource.isOwn(service, mount))
+        .filter(mount -> !SocketPaths.isBind(mount) || isOwn(service, mount, home))
         .filter(
             mount -> {
               String word = SlotSource.recorded(mount, home);
@@ -247,14 +329,14 @@ public final class RemovedVolumes {
               boolean mayBePlugin = sourceKinds && kind == null && !SocketPaths.isBind(mount);
               return data == MountData.LOCAL
                   || ((data == MountData.POSSIBLY_LOCAL || mayBePlugin)
-                      && SlotSource.isOwn(service, mount));
+                      && isOwn(service, mount, home));
             })
         .toList();
   }
 
   private static boolean isWrittenVolume(Containers.Mount mount, VolumeHome home) {
     String word = SlotSource.recorded(mount, home);
-    return !Boolean.TRUE.equals(mount.readOnly())
+    return (SlotSource.isWritable(mount) || isRecorded(mount, home))
         && !SocketPaths.isBind(mount)
         && (word != null || home.mounts() == null)
         && !SourceKind.DIRECTORY.matches(word)
@@ -274,6 +356,10 @@ public final class RemovedVolumes {
 
   private static String volumeKey(String name) {
     return digest(" " + name);
+  }
+
+  private static String goneKey(String name) {
+    return digest("  " + name);
   }
 
   private static String digest(String text) {

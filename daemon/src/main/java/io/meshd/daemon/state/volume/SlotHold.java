@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Whether a slot may leave the node with its data. The scheduler, updates, rebalancing, doctor and
  * the metrics all go by {@link #of}.
  *
- * <p>A slot is <b>held</b> if it writes to a local source of its own, or follows a volume that
- * another service writes. It runs where that data is, or waits, until a person says otherwise.
+ * <p>A slot is <b>held</b> if it mounts a local source that it has written to as its own, or follows
+ * a volume that another service writes. It runs where that data is, or waits, until a person says otherwise.
  * Replicas that share a volume, and readers, stay through updates and crashes, but leave a node
  * that is drained, excluded or lost.
  *
@@ -63,8 +63,10 @@ public record SlotHold(
     NO_ENGINE,
     /** The node has left, was removed, or has not joined since an import. */
     NOT_IN_CLUSTER,
-    /** The constraints exclude the node. The slot may go to one that confirms its sources. */
+    /** The constraints exclude the node. */
     EXCLUDED,
+    /** The spec mounts a source whose data has stayed on a node that the slot has left. */
+    LEFT_BEHIND,
     SEVERAL_HOMES,
     /** The service that writes to its volume has not got a node yet. */
     WRITER_FIRST,
@@ -84,12 +86,17 @@ public record SlotHold(
       List<TaskRecord> tasks,
       Instant now) {
     ClusterState state = cluster.state();
-    List<SlotSource> local = SlotSource.of(service, recorded);
+    List<SlotSource> local = SlotSource.of(service, slot, recorded);
     if (service.moves().containsKey(slot) || cluster.moveOf(service, slot, local) != null) {
       return new SlotHold(Reason.MOVING, true, Stream.ofNullable(recorded).toList(), local, null);
     }
     if (local.isEmpty()) {
       return NO_DATA;
+    }
+    List<SlotSource> behind =
+        local.stream().filter(one -> recorded != null && one.isLeftBehind(recorded)).toList();
+    if (recorded != null && !behind.isEmpty()) {
+      return new SlotHold(Reason.LEFT_BEHIND, true, List.of(recorded), behind, null);
     }
     if (recorded != null && isReleased(service, recorded, tasks)) {
       return new SlotHold(Reason.RELEASED, false, List.of(recorded), local, null);
@@ -122,15 +129,15 @@ public record SlotHold(
 
   /** The sources by which a slot with that record is held; empty if it is not. */
   public static List<SlotSource> ownSources(
-      ClusterState state, ServiceRecord service, VolumeHome home) {
-    return own(state, home, SlotSource.of(service, home), hasEarlierRules(state, home, List.of()));
+      ClusterState state, ServiceRecord service, long slot, VolumeHome home) {
+    return own(state, home, SlotSource.of(service, slot, home), hasEarlierRules(state, home, List.of()));
   }
 
   private static List<SlotSource> own(
       ClusterState state, VolumeHome home, List<SlotSource> local, boolean earlierRules) {
     return local.stream()
         .filter(source -> source.isWrittenAt(home))
-        .filter(source -> !earlierRules || source.isKnownToBeLocal(home))
+        .filter(one -> !earlierRules || one.writtenOn() != null || one.isKnownToBeLocal(home))
         .filter(_ -> CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS)
         .toList();
   }
@@ -298,10 +305,7 @@ public record SlotHold(
           RELEASED,
           GIVEN_UP,
           NOT_IN_CLUSTER,
-          EXCLUDED,
-          SEVERAL_HOMES,
-          WRITER_FIRST,
-          MOVING ->
+          EXCLUDED, LEFT_BEHIND, SEVERAL_HOMES, WRITER_FIRST, MOVING ->
           null;
     };
   }

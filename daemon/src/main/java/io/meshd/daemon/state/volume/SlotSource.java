@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  * A mount of a slot whose data is on one node.
  *
  * @param mount as in the spec, so it may have templates
- * @param own whether no other replica has the same source
+ * @param own whether no other replica has the same source, or had when the slot wrote to it
+ * @param writtenOn the ID of the node that has the slot's own data in it; null if none is recorded
  */
-public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
+public record SlotSource(
+    Containers.Mount mount, SourceKind kind, boolean own, @Nullable String writtenOn) {
 
   /**
    * The local sources of a slot, the read-only ones too. Of sources that replicas share, only a
@@ -29,29 +31,51 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
    *
    * @param home has what the slot's node has reported; without one the spec decides
    */
-  public static List<SlotSource> of(ServiceRecord service, @Nullable VolumeHome home) {
+  public static List<SlotSource> of(ServiceRecord service, long slot, @Nullable VolumeHome home) {
     if (DisposableData.isSet(service.spec().labels())) {
       return List.of();
     }
     return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
         .filter(SlotSource::isStorage)
-        .map(mount -> new SlotSource(mount, kind(mount, home), isOwn(service, mount)))
-        .filter(source -> source.own ? source.kind.isLocal() : source.kind == SourceKind.VOLUME)
+        .map(
+            mount -> {
+              String node = home == null ? null : new OwnSources(service, slot).nodeOf(home, mount);
+              boolean own = node != null || isOwn(service, mount);
+              return new SlotSource(mount, kind(mount, home), own, node);
+            })
+        .filter(one -> one.own ? canHold(one.mount, one.kind) : one.kind == SourceKind.VOLUME)
         .toList();
   }
 
-  /** The slot's own sources that it may have written to at that home. */
-  public static List<SlotSource> writtenAt(ServiceRecord service, VolumeHome home) {
-    return of(service, home).stream().filter(source -> source.isWrittenAt(home)).toList();
+  static boolean canHold(Containers.Mount mount, SourceKind kind) {
+    return kind.isLocal() && (kind != SourceKind.FILE || isWritable(mount));
   }
 
+  /** The slot's own sources that it may have written to at that home. */
+  public static List<SlotSource> writtenAt(ServiceRecord service, long slot, VolumeHome home) {
+    return of(service, slot, home).stream().filter(source -> source.isWrittenAt(home)).toList();
+  }
+
+  /** Goes by the spec until the leader has recorded the source, as in a record of 0.9. */
   boolean isWrittenAt(VolumeHome home) {
-    return own && writable() && wasMounted(home);
+    return writtenOn != null
+        ? writtenOn.equals(home.nodeId())
+        : own && writable() && wasMounted(home);
+  }
+
+  /** Whether the slot's data in this source has stayed on another node than its home. */
+  public boolean isLeftBehind(VolumeHome home) {
+    return writtenOn != null && !writtenOn.equals(home.nodeId());
+  }
+
+  /** Whether the slot writes to the source, or has done so as its own. */
+  public boolean hasData() {
+    return writable() || writtenOn != null;
   }
 
   /** Whether a service with these sources is a job, or only reads them. */
   static boolean areSecondary(ServiceRecord service, List<SlotSource> sources) {
-    return ServiceSpecs.job(service.spec()) || sources.stream().noneMatch(SlotSource::writable);
+    return ServiceSpecs.job(service.spec()) || sources.stream().noneMatch(SlotSource::hasData);
   }
 
   /** Whether the mount's source outlasts a task, wherever it is. */
@@ -71,7 +95,11 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
   /** Whether no other replica of the service has the same source. */
   public static boolean isOwn(ServiceRecord service, Containers.Mount mount) {
     return ServiceSpecs.replicas(service.spec()) <= 1
-        || String.valueOf(mount.source()).contains(".Task.Slot");
+        || hasSlotInName(mount);
+  }
+
+  static boolean hasSlotInName(Containers.Mount mount) {
+    return String.valueOf(mount.source()).contains(".Task.Slot");
   }
 
   private static SourceKind kind(Containers.Mount mount, @Nullable VolumeHome home) {
@@ -100,7 +128,7 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
 
   /** Whether the slot has had this source at that home, as far as the record can tell. */
   boolean wasMounted(VolumeHome home) {
-    return home.mounts() == null || recorded(mount, home) != null;
+    return home.mounts() == null || recorded(mount, home) != null || writtenOn != null;
   }
 
   /** False if only a node that cannot recognize shared storage has reported this source. */
@@ -110,6 +138,10 @@ public record SlotSource(Containers.Mount mount, SourceKind kind, boolean own) {
   }
 
   public boolean writable() {
+    return isWritable(mount);
+  }
+
+  static boolean isWritable(Containers.Mount mount) {
     return !Boolean.TRUE.equals(mount.readOnly());
   }
 

@@ -57,7 +57,7 @@ public final class VolumeWriters {
     if (former == null) {
       return stored;
     }
-    List<SlotSource> sources = SlotSource.of(service, null);
+    List<SlotSource> sources = SlotSource.of(service, slot, null);
     return SlotSource.areSecondary(service, sources)
             && superseded(service, slot, former, sources).equals(sources)
         ? null
@@ -155,7 +155,7 @@ public final class VolumeWriters {
   public List<VolumeHome> writersElsewhere(
       ServiceRecord service, long slot, VolumeHome home, SlotSource source) {
     List<VolumeHome> writers =
-        source.writable() || !source.kind().isNamedVolume()
+        source.hasData() || !source.kind().isNamedVolume()
             ? List.of()
             : homes(others(service, source.nameOn(service, slot, null)).toList());
     return writers.stream().anyMatch(one -> one.key(state).equals(home.key(state)))
@@ -202,11 +202,7 @@ public final class VolumeWriters {
         .toList();
   }
 
-  /** Whether a held slot, or another writer of its volumes, has left a copy on that node. */
-  public boolean hasOldCopy(ServiceRecord service, long slot, SlotHold hold, NodeRecord node) {
-    return hold.homes().getFirst().hasOldCopyOn(node)
-        || !superseded(service, slot, VolumeHome.on(node.id(), null), hold.sources()).isEmpty();
-  }
+  
 
   private boolean hasOldCopy(ServiceRecord service, String volume, NodeRecord node) {
     return removed().hasOldCopy(volume, node)
@@ -269,9 +265,9 @@ public final class VolumeWriters {
       ListMultimap<String, User> all, ServiceRecord service, long slot, @Nullable VolumeHome home) {
     NodeRecord node = home == null ? null : home.node(state);
     for (SlotSource source :
-        LocalVolumes.areTracked(service) ? SlotSource.of(service, home) : List.<SlotSource>of()) {
+        LocalVolumes.areTracked(service) ? SlotSource.of(service, slot, home) : List.<SlotSource>of()) {
       if (source.kind().isNamedVolume() && (home == null || source.wasMounted(home))) {
-        all.put(source.nameOn(service, slot, node), new User(service, home, source.writable()));
+        all.put(source.nameOn(service, slot, node), new User(service, home, source.hasData()));
       }
     }
   }

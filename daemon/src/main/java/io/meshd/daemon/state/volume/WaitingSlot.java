@@ -52,7 +52,7 @@ public record WaitingSlot(
 
   /**
    * @param hold one that does not let the slot leave
-   * @param detail what only the scheduler knows: why the node, or the others, cannot take the task
+   * @param detail what only the scheduler knows: why the node cannot take the task
    */
   public static WaitingSlot of(
       VolumeWriters cluster,
@@ -93,6 +93,9 @@ public record WaitingSlot(
           case SEVERAL_HOMES ->
               "waiting for a choice between the nodes %s, which have different data for its %s"
                   .formatted(String.join(", ", nodes), data);
+          case LEFT_BEHIND ->
+              "waiting because its %s stayed on %s when it moved to %s"
+                  .formatted(data, leftOn(state, hold), nodes.getFirst());
           case WRITER_FIRST -> "waiting for the service that writes to its " + data;
           default ->
               "waiting for node %s, which has its %s: %s"
@@ -116,6 +119,18 @@ public record WaitingSlot(
             .formatted(name);
   }
 
+  /** The hostname of the node with the first source that a slot has left behind. */
+  private static String leftOn(ClusterState state, SlotHold hold) {
+    String id = String.valueOf(hold.sources().getFirst().writtenOn());
+    return hold.homes().getFirst().hostnameOfCopy(state, id);
+  }
+
+  /** How a slot gets back to the data that it has left behind, or goes on without it. */
+  static String howToReturn(ClusterState state, String name, SlotHold hold) {
+    return "to return to that data, scale the service to 0 and run `meshctl service move --no-copy %1$s %2$s`; to use whatever %3$s has, such as a copy that you have made, run `meshctl service move --no-copy %1$s %3$s`"
+        .formatted(name, leftOn(state, hold), hold.homes().getFirst().hostname(state));
+  }
+
   private static @Nullable NodeRecord homeNode(ClusterState state, SlotHold hold) {
     return hold.homes().isEmpty() ? null : hold.homes().getFirst().node(state);
   }
@@ -127,7 +142,7 @@ public record WaitingSlot(
       case DOWN -> "it is down";
       case NO_ENGINE -> "it has no Docker Engine";
       case NOT_IN_CLUSTER -> "it is not in the cluster";
-      case EXCLUDED -> "the constraints exclude it" + (detail == null ? "" : ", and " + detail);
+      case EXCLUDED -> "the constraints exclude it";
       default -> Objects.requireNonNullElse(detail, "it cannot take the task");
     };
   }
@@ -141,10 +156,10 @@ public record WaitingSlot(
     NodeRecord home = homeNode(state, hold);
     boolean canMove =
         CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
-            && LocalVolumes.hasOtherNode(state, service, home == null ? "" : home.id());
+            && LocalVolumes.canMoveFrom(state, service, home == null ? "" : home.id());
     // A slot that only follows another service's volume has nothing to take along.
     boolean ownsData =
-        service.homes().containsKey(slot) && hold.sources().stream().anyMatch(SlotSource::writable);
+        service.homes().containsKey(slot) && hold.sources().stream().anyMatch(SlotSource::hasData);
     String orWith = canMove && ownsData ? ", or " + with : "";
     String orWithout = canMove ? "; " + without : "";
     return switch (hold.reason()) {
@@ -162,8 +177,8 @@ public record WaitingSlot(
       case EXCLUDED ->
           "let the constraints allow %s again%s%s"
               .formatted(node, home != null && home.up() ? orWith : "", orWithout);
-      case SEVERAL_HOMES ->
-          "run "
+      case LEFT_BEHIND -> howToReturn(state, name, hold);
+      case SEVERAL_HOMES -> "run "
               + noCopy.formatted("NODE")
               + " with the one that has the right data"
               + (ownsData ? ", or " + with : "");

@@ -70,7 +70,7 @@ class FaultIsolationTest {
   private void start() {
     orchestrator =
         new Orchestrator(
-            proposer, machine::subscribe, InstantSource.system(), Ids.random(), SourceChecks.NONE);
+            proposer, machine::subscribe, InstantSource.system(), Ids.random());
     orchestrator.start();
   }
 

@@ -60,8 +60,7 @@ class OrchestratorTest {
           proposer,
           cluster.machine()::subscribe,
           InstantSource.system(),
-          Ids.random(),
-          SourceChecks.NONE);
+          Ids.random());
 
   /** Long enough that only a hang reaches it, even on a busy machine. */
   private static ConditionFactory await() {

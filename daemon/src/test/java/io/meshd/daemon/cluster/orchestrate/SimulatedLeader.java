@@ -16,7 +16,7 @@ public final class SimulatedLeader {
 
   public SimulatedLeader(Ids ids) {
     decisions =
-        new Decisions(ids, starts, removedPorts, new RecentFailures(), problems, SourceChecks.NONE);
+        new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
   }
 
   /** Takes every version of the state. */

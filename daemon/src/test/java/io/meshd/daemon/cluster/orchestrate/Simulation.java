@@ -55,8 +55,7 @@ public final class Simulation {
   /** A pull of an image by a node's ID: it takes the script's {@code start}, or is rejected. */
   public BiFunction<String, String, TaskScript> pulls = (_, _) -> TaskScript.parse("");
 
-  /** What a node says of the sources of a slot that a constraint would send there. */
-  public SourceChecks sources = SourceChecks.NONE;
+  
 
   /** Whether the state machine may refuse the leader's commands without failing the test. */
   public boolean allowsRefusals;
@@ -94,7 +93,7 @@ public final class Simulation {
     ids = () -> taskIds.apply(next++);
     scriptedNodes = new ScriptedNodes(cluster, latency);
     orchestrator =
-        new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids, SourceChecks.NONE);
+        new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids);
     problems = orchestrator.problems;
     leader = decisions();
     cluster.machine().subscribe(starts);
@@ -129,7 +128,7 @@ public final class Simulation {
 
   private Decisions decisions() {
     return new Decisions(
-        ids, starts, removedPorts, failures, problems, (node, mounts) -> sources.of(node, mounts));
+        ids, starts, removedPorts, failures, problems);
   }
 
   public String at() {

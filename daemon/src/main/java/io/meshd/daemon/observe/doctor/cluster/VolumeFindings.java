@@ -111,7 +111,7 @@ public final class VolumeFindings {
         .homes()
         .forEach(
             (slot, home) -> {
-              for (SlotSource source : SlotSource.of(service, home)) {
+              for (SlotSource source : SlotSource.of(service, slot, home)) {
                 List<VolumeHome> elsewhere = writers.writersElsewhere(service, slot, home, source);
                 if (!elsewhere.isEmpty()) {
                   String node = elsewhere.getFirst().hostname(state);
@@ -125,7 +125,7 @@ public final class VolumeFindings {
                               node),
                       "unless that is intended, run `meshctl service move %s%s.%d %s`"
                           .formatted(
-                              SlotHold.ownSources(state, service, home).isEmpty()
+                              SlotHold.ownSources(state, service, slot, home).isEmpty()
                                   ? "--no-copy "
                                   : "",
                               service.name(),
