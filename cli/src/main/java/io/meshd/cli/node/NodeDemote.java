@@ -18,7 +18,7 @@ public final class NodeDemote extends CliCommand {
         name ->
             out()
                 .printf(
-                    NodeEditor.set(api(), name, "Role", NodeRole.WORKER)
+                    NodeEditor.set(session(), name, "Role", NodeRole.WORKER)
                         ? "Manager %s demoted in the swarm.%n"
                         : "Node %s is already a worker.%n",
                     name));

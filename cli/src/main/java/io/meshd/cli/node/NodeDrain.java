@@ -90,7 +90,7 @@ public final class NodeDrain extends CliCommand {
         && !question.confirm(name)) {
       throw new Failure(name + " was not drained");
     }
-    NodeEditor.set(api(), node.id(), "Availability", Availability.DRAIN);
+    NodeEditor.set(session(), node.id(), "Availability", Availability.DRAIN);
     TaskWaits waits = new TaskWaits(session().clock());
     Progress retries = new Progress.Plain(out());
     boolean drained =

@@ -18,7 +18,7 @@ public final class NodePromote extends CliCommand {
         name ->
             out()
                 .printf(
-                    NodeEditor.set(api(), name, "Role", NodeRole.MANAGER)
+                    NodeEditor.set(session(), name, "Role", NodeRole.MANAGER)
                         ? "Node %s promoted to a manager in the swarm.%n"
                         : "Node %s is already a manager.%n",
                     name));

@@ -43,7 +43,7 @@ public final class NodeUpdate extends CliCommand {
   public int run() {
     String name = argument(0);
     NodeEditor.edit(
-        api(),
+        session(),
         name,
         spec -> {
           if (role != null) {

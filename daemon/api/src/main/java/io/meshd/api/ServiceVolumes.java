@@ -24,6 +24,15 @@ public record ServiceVolumes(
     @JsonProperty("NewlyHeld") boolean newlyHeld,
     @JsonProperty("OnlyFiles") boolean onlyFiles) {
 
+  /** What to do about {@link #onlyFiles}. */
+  public static final String READ_ONLY_ADVICE =
+      "if it only reads there, add :ro to the mount, so that it can fail over";
+
+  /** Says that only files hold the service. */
+  public String fileHold(String service) {
+    return "%s is held on %s only because it may write to the %s".formatted(service, holders(), text());
+  }
+
   /** A slot with data of its own, and the hostname and the ID of the node that has it. */
   public record Held(
       @JsonProperty("Slot") long slot,
@@ -48,7 +57,12 @@ public record ServiceVolumes(
 
   /** Such as "local volume data". */
   public String text() {
-    return text(names);
+    return onlyFiles ? textOfFiles(names) : text(names);
+  }
+
+  /** Such as "file /srv/app.db". */
+  public static String textOfFiles(List<String> names) {
+    return (names.size() == 1 ? "file " : "files ") + String.join(", ", names);
   }
 
   /** The same for the names of any volumes and directories. */

@@ -52,6 +52,7 @@ public final class NodeRoutes {
         (exchange, proposer) -> exchange.respond(200, inspect(exchange, proposer)));
     cluster.add(routes, "POST", Paths.NODES + "/{id}/update", this::update);
     cluster.add(routes, "DELETE", Paths.NODES + "/{id}", this::remove);
+    new ExcludedSlots(cluster).addTo(routes);
   }
 
   public List<Nodes.Node> list(Exchange exchange, Proposer proposer) {

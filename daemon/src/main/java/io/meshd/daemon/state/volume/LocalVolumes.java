@@ -1,5 +1,11 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.TaskRecord;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Set;
 import io.meshd.api.SourceKind;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
@@ -50,6 +56,32 @@ public final class LocalVolumes {
                 .entrySet().stream()
                     .flatMap(home -> SlotSource.of(service, home.getKey(), home.getValue()).stream());
     return all.filter(SlotSource::hasData);
+  }
+
+  /** The number of a new service's first slot. */
+  public static long firstSlot(ServiceRecord service) {
+    return ServiceSpecs.job(service.spec()) ? 0 : 1;
+  }
+
+  /** The slots with a home that the service keeps at its number of replicas, or starts with next. */
+  public static List<Long> slotsInUse(ClusterState state, ServiceRecord service) {
+    if (service.homes().size() <= 1) {
+      return List.copyOf(service.homes().keySet());
+    }
+    Set<Long> wanted =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceId().equals(service.id()) && task.wanted())
+            .map(TaskRecord::slot)
+            .collect(Collectors.toSet());
+    return service.homes().entrySet().stream()
+        .sorted(
+            Comparator.<Map.Entry<Long, VolumeHome>, Boolean>comparing(
+                    home -> !wanted.contains(home.getKey()))
+                .thenComparing(home -> home.getValue().own() == null)
+                .thenComparing(Map.Entry::getKey))
+        .map(Map.Entry::getKey)
+        .limit(Math.max(1, ServiceSpecs.replicas(service.spec())))
+        .toList();
   }
 
   /** What users are told; null for a service that writes no local data, or is global. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.api.ServiceVolumes;
 import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
@@ -290,6 +291,12 @@ public record SlotHold(
                         || !text.strip().toLowerCase(Locale.ROOT).startsWith("engine."))
             .toList(),
         node);
+  }
+
+  /** Its sources for a message, such as "local volume rows". */
+  String describeSources(ClusterState state, ServiceRecord service, long slot) {
+    NodeRecord node = homes.isEmpty() ? null : homes.getFirst().node(state);
+    return SlotSource.describe(sources, service, slot, node);
   }
 
   /** Whether any node will do for the slot's next task. */

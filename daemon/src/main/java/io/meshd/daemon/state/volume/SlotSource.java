@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.api.ServiceVolumes;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
@@ -143,6 +144,16 @@ public record SlotSource(
 
   static boolean isWritable(Containers.Mount mount) {
     return !Boolean.TRUE.equals(mount.readOnly());
+  }
+
+  /** Names the sources in a message, such as "local volume rows". */
+  public static String describe(
+      List<SlotSource> sources, ServiceRecord service, long slot, @Nullable NodeRecord node) {
+    List<String> names =
+        sources.stream().map(source -> source.nameOn(service, slot, node)).distinct().toList();
+    return sources.stream().allMatch(source -> source.kind == SourceKind.FILE)
+        ? ServiceVolumes.textOfFiles(names)
+        : ServiceVolumes.text(names);
   }
 
   /** The mount as that slot has it on the node, with its templates filled in. */
