@@ -545,7 +545,9 @@ public record Rollout(
     }
     String name = service.spec().name();
     List<String> lines = new ArrayList<>();
-    if (specIsNew && volumes.newlyHeld() && volumes.movable()) {
+    if (specIsNew && volumes.onlyFiles() && volumes.movable()) {
+      lines.add(volumes.fileHold(name) + ": " + ServiceVolumes.READ_ONLY_ADVICE);
+    } else if (specIsNew && volumes.newlyHeld() && volumes.movable()) {
       lines.add(
           "%s is held on %s by its %s: it waits for that node instead of failing over, unless you add the label %s=true"
               .formatted(name, volumes.holders(), volumes.text(), DisposableData.KEY));

@@ -30,6 +30,12 @@ public final class StackDeploy extends CliCommand {
       "\nUnlike Compose, meshd replaces the unhealthy tasks of a service that is not plain. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
 
   @Option(
+      names = "--accept-data",
+      description =
+          "Start the services with whatever data the project's node has, after you have moved the project there (with --compose)")
+  boolean acceptData;
+
+  @Option(
       names = {"-c", "--compose-file"},
       paramLabel = "strings",
       description = "Path to a Compose file, or \"-\" to read from stdin")
@@ -128,8 +134,7 @@ public final class StackDeploy extends CliCommand {
                 profiles,
                 resolveImage,
                 withRegistryAuth,
-                convert,
-                prune));
+                convert, acceptData, prune));
     long begun = session().clock().nanoTime();
     DeployPlan plan = dryRun ? checked : checked.withImages(timeout);
     return carryOut(plan, new DeployedSpecs(api(), argument(0)), begun);
@@ -141,6 +146,10 @@ public final class StackDeploy extends CliCommand {
     }
     if (convert || !envFiles.isEmpty() || !profiles.isEmpty()) {
       throw new Failure("--convert, --env-file and --profile need --compose");
+    }
+    if (acceptData) {
+      throw new Failure(
+          "--accept-data needs --compose: for a stack file, use `meshctl service move --no-copy`");
     }
     if (dryRun || rollbackOnFailure) {
       NodeVersions.requireManagers(api(), dryRun ? "--dry-run" : "--rollback-on-failure");

@@ -70,12 +70,20 @@ public final class DryRuns {
   /**
    * @param error why the call would be refused; null if it would not
    * @param change what an update would change; null for other calls
+   * @param node the ID of the node on which a new service is to start, because it shares volumes
+   *     with others; null if the scheduler decides
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Answer(
       @JsonProperty("Error") @Nullable String error,
       @JsonProperty("Warnings") @Nullable List<String> warnings,
-      @JsonProperty("Change") @Nullable Change change) {}
+      @JsonProperty("Change") @Nullable Change change,
+      @JsonProperty("Node") @Nullable String node) {
+
+    public Answer on(@Nullable String nodeId) {
+      return new Answer(error, warnings, change, nodeId);
+    }
+  }
 
   /**
    * @param fields empty if the object stays as it is

@@ -72,6 +72,7 @@ public enum FindingCode implements ApiEnum {
   CLIENT_FINDS_NO_TASK("For a minute, no connection of one service to another has found a task"),
   COMPOSE_UNCONVERTED("A Compose project has Swarm's life cycle, in which it can lose data"),
   VOLUME_TWO_WRITERS("The old and the new task of an update can write to one volume"),
+  VOLUME_HELD_BY_FILE("Only a writable file keeps a service on its node"),
   VOLUME_UNPINNED("A service with a local volume can move to another node"),
   VOLUME_READER_APART("A task reads a volume that is written on another node"),
   VOLUME_LEFT_BEHIND("A task has moved away from its local volume within the last week"),

@@ -1,5 +1,9 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.cluster.orchestrate.VolumeGroups;
+import com.google.common.collect.Sets;
+import java.time.Instant;
+import java.util.Set;
 import io.meshd.api.Availability;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
@@ -78,9 +82,17 @@ final class DryRunRoutes {
   private void answer(Exchange exchange, DryRuns.Request request, StateMachine machine)
       throws Exception {
     Trial trial = new Trial(machine, new StateGrowth(), new TrialPayloads());
+    Set<String> existing = machine.state().services().keySet();
     List<DryRuns.Answer> answers = new ArrayList<>();
     for (DryRuns.Call call : request.calls()) {
       answers.add(answer(exchange, call, trial));
+    }
+    ClusterState after = machine.state();
+    Map<String, String> nodes =
+        VolumeGroups.place(
+            after, Sets.difference(after.services().keySet(), existing), Instant.parse(cluster.now()));
+    for (int i = 0; i < answers.size(); i++) {
+      answers.set(i, answers.get(i).on(nodes.get(request.calls().get(i).id())));
     }
     exchange.respond(200, answers);
   }
@@ -98,7 +110,7 @@ final class DryRunRoutes {
     try {
       handler.apply(call::id).handle(made, trial);
     } catch (ApiException e) {
-      return new DryRuns.Answer(e.text(), null, null);
+      return new DryRuns.Answer(e.text(), null, null, null);
     }
     return new DryRuns.Answer(
         null,
@@ -109,7 +121,7 @@ final class DryRunRoutes {
         },
         path.equals(DryRuns.UPDATE_SERVICE)
             ? SpecDifference.of(call.body().path("Name").asText(), before, trial.state())
-            : TrialPayloads.change(call, before, trial.state()));
+            : TrialPayloads.change(call, before, trial.state()), null);
   }
 
   /** The state of a new cluster of this node, which has a Docker Engine. */

@@ -214,10 +214,9 @@ class ComposeDeployTest extends ComposeOnSimulation {
     meshctl("node update --label-add " + NODE_LABEL + "=data host2");
     compose(project).assertFails("host1, host2");
     meshctl("node update --label-rm " + NODE_LABEL + " host1");
-    compose(project).assertFails("--no-copy s_db.1");
+    compose(project).assertFails("exclude host1", "--accept-data");
     assertEquals("1/0/0", spread("s_db"));
-    meshctl("service move --no-copy s_db host2");
-    compose(project).assertPrints("tied to host2");
+    compose(project, "--accept-data").assertPrints("tied to host2");
     assertEquals("0/1/0", spread("s_db"));
     meshctl("service rm s_db");
     compose(project).assertPrints("tied to host2");
@@ -228,6 +227,22 @@ class ComposeDeployTest extends ComposeOnSimulation {
     assertTrue(findings().contains("--label-rm " + NODE_LABEL + " host2"), this::findings);
     meshctl("node rm --force host2");
     compose(project).assertFails("was removed", NODE_LABEL);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneFlagAcceptsTheNewNodesDataForAllServices(boolean forgottenAtFirst) {
+    String project = "{db: {%s}, files: {%s}}".formatted(VOLUME, VOLUME.replace("data", "more"));
+    compose(project).orFail();
+    meshctl("service rm s_db s_files");
+    meshctl("node update --label-rm " + NODE_LABEL + " host1");
+    meshctl("node update --label-add " + NODE_LABEL + "=data host2");
+    if (forgottenAtFirst) {
+      compose(project).assertFails("--accept-data");
+      assertEquals("0/0/0", spread("s_db"));
+    }
+    compose(project, "--accept-data").orFail();
+    assertEquals(List.of("0/1/0", "0/1/0"), List.of(spread("s_db"), spread("s_files")));
   }
 
   @Test

@@ -18,9 +18,10 @@ public record ComposeOptions(
     @Nullable String resolveImage,
     boolean withRegistryAuth,
     boolean convert,
+    boolean acceptData,
     boolean prune) {
   ComposeOptions withServices(List<String> others) {
     return new ComposeOptions(
-        stack, others, files, envFiles, profiles, resolveImage, withRegistryAuth, convert, prune);
+        stack, others, files, envFiles, profiles, resolveImage, withRegistryAuth, convert, acceptData, prune);
   }
 }

@@ -310,11 +310,21 @@ public final class ComposePlan implements DeployPlan {
               "services." + service.key,
               service.changesMode()
                   ? withOldMode(service)
-                  : new ServiceSender(stack, images).preview(service, tasks)));
+                  : preview(service, tasks)));
     }
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);
     check.warnings().forEach(report::warn);
+  }
+
+  /** With {@code --accept-data}, a move will change the constraints before the update does. */
+  private JsonNode preview(PlannedService service, List<Tasks.Task> tasks) {
+    JsonNode spec = new ServiceSender(stack, images).preview(service, tasks);
+    JsonNode placement = service.deployed.at("/Spec/TaskTemplate/Placement");
+    if (options.acceptData() && service.tiedTo != null && placement.isObject()) {
+      spec.withObject("/TaskTemplate").set("Placement", placement);
+    }
+    return spec;
   }
 
   /** The manager can try the replacement of a service only as an update. */
@@ -428,7 +438,14 @@ public final class ComposePlan implements DeployPlan {
 
   @Override
   public String send(String name, String deploy) {
-    return new ServiceSender(stack, images).send(named(name), deploy);
+    PlannedService service = named(name);
+    String accepted = options.acceptData() ? service.tiedTo : null;
+    if (accepted != null) {
+      new AcceptedData(session, stack).moveTo(name, accepted);
+    }
+    String dataNode =
+        accepted != null ? accepted : Objects.requireNonNull(check).node("services." + service.key);
+    return new ServiceSender(stack, images).send(service, deploy, dataNode);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.meshd.cli.stack.compose;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
@@ -72,11 +73,15 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     }
   }
 
-  /** Returns a line that says what was done. It can be repeated after an error. */
-  String send(PlannedService service, String deploy) {
+  /**
+   * Returns a line that says what was done. It can be repeated after an error.
+   *
+   * @param dataNode the ID of the node with whose data a new service starts; null for any
+   */
+  String send(PlannedService service, String deploy, @Nullable String dataNode) {
     JsonNode now = stack.readAgain(service.name);
     if (now == null) {
-      post(DeployPlan.inDeploy(Paths.SERVICES + "/create", deploy), service);
+      post(DeployPlan.creation(deploy, dataNode), service);
       return "Creating service " + service.name;
     }
     if (service.isPlain() && !service.isJob() && service.isConverted()) {

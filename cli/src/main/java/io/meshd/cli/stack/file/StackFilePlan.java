@@ -251,12 +251,7 @@ public final class StackFilePlan implements DeployPlan {
     if (now == null
         || !now.at("/Spec/Name").asText().equals(name)
         || (write.creates() && !now.at("/Deploy/ID").asText().equals(deploy))) {
-      var _ =
-          api.post(
-              DeployPlan.inDeploy(Paths.SERVICES + "/create", deploy),
-              write.login(),
-              write.body(),
-              JsonNode.class);
+      post(DeployPlan.creation(deploy, check == null ? null : check.node(subject(write))), write);
       return "Creating service " + name;
     }
     String id = now.path("ID").asText();
@@ -265,9 +260,13 @@ public final class StackFilePlan implements DeployPlan {
         .withObject("/TaskTemplate")
         .put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong());
     String path = "%s/%s/update?version=%s".formatted(Paths.SERVICES, id, now.at("/Version/Index"));
-    api.post(DeployPlan.inDeploy(path, deploy), write.login(), write.body(), JsonNode.class)
+    post(DeployPlan.inDeploy(path, deploy), write);
+    return "Updating service %s (id: %s)".formatted(name, id);
+  }
+
+  private void post(String path, ClientRequest write) {
+    api.post(path, write.login(), write.body(), JsonNode.class)
         .path("Warnings")
         .forEach(warning -> session.err().println(warning.asText()));
-    return "Updating service %s (id: %s)".formatted(name, id);
   }
 }

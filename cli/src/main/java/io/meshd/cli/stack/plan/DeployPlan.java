@@ -1,5 +1,7 @@
 package io.meshd.cli.stack.plan;
 
+import io.meshd.api.Paths;
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,6 +42,12 @@ public interface DeployPlan {
   }
 
   default void finish() {}
+
+  /** The path that creates a service, whose slots start with the data of that node if it is set. */
+  static String creation(String deploy, @Nullable String nodeId) {
+    String path = inDeploy(Paths.SERVICES + "/create", deploy);
+    return nodeId == null ? path : path + "&" + Paths.DATA_ON + "=" + nodeId;
+  }
 
   /** The path of a call that creates or updates a service, with the deploy's ID. */
   static String inDeploy(String path, String deploy) {

@@ -1,5 +1,6 @@
 package io.meshd.cli.stack.plan;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
@@ -48,6 +49,12 @@ public final class PlanCheck {
     String noun = path.equals(Paths.SECRETS) ? "secret " : "config ";
     return new DryRuns.Call(
         path + (exists ? DryRuns.UPDATE : "/create"), noun + body.path("Name").asText(), body);
+  }
+
+  /** The ID of the node on which the service of that call is to start; null for any. */
+  public @Nullable String node(String id) {
+    DryRuns.Answer answer = answers.get(id);
+    return answer == null ? null : answer.node();
   }
 
   public List<String> errors() {

@@ -89,7 +89,7 @@ public final class ComposeLabels {
 
   /** How a project gets from its node to another. */
   public static String howToLeave(String stack, String node) {
-    return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there"
+    return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there with --accept-data"
         .formatted(stack, PROJECT, node);
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import java.util.List;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -29,5 +30,14 @@ public final class TargetFit {
     return present == null
         ? picker.pick(service, node).why()
         : picker.obstacleInPlaceOf(present, service, node);
+  }
+
+  /** Whether the node could take a further task of each of these services. */
+  static boolean takesAll(
+      ClusterState state, List<ServiceRecord> services, NodeRecord node, Instant now) {
+    NodeLoads loads = new NodeLoads();
+    state.tasks().values().forEach(task -> loads.change(null, task));
+    NodePicker picker = new NodePicker(state, now, loads, new RemovedPorts(), new RecentFailures());
+    return services.stream().allMatch(service -> picker.pick(service, node).why() == null);
   }
 }

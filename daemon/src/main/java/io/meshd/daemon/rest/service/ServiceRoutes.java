@@ -183,7 +183,7 @@ final class ServiceRoutes {
     create(exchange, proposer, null);
   }
 
-  private void create(Exchange exchange, Proposer proposer, @Nullable Map<Long, VolumeHome> homes)
+  private void create(Exchange exchange, Proposer proposer, @Nullable Map<Long, VolumeHome> imported)
       throws InterruptedException {
     RequestFields fields = new RequestFields();
     Services.ServiceSpec spec =
@@ -193,6 +193,11 @@ final class ServiceRoutes {
     survey.refuseTaken(spec, List.of(), proposer.state());
     RegistryAuth auth = RegistryAuthHeader.of(exchange);
     String id = ids.next();
+    DataChecks data = new DataChecks(proposer.state(), Instant.parse(cluster.now()));
+    ServiceRecord planned = ServiceRecord.unstored(id, spec);
+    // An imported service has run beside the other writers of its volumes already.
+    List<String> dataWarnings = imported == null ? data.check(planned) : List.of();
+    Map<Long, VolumeHome> homes = imported == null ? data.chosenHomes(exchange, planned) : imported;
     String deploy = deploy(exchange, proposer.state());
     Function<Services.ServiceSpec, Command> command =
         one ->
@@ -205,6 +210,7 @@ final class ServiceRoutes {
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(EgressWarnings.of(spec, null));
+    warnings.addAll(dataWarnings);
     warnings.addAll(AwaitedJobWarning.of(id, proposer.state()));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
@@ -278,6 +284,8 @@ final class ServiceRoutes {
     if (!ServiceSpecs.container(service.spec())) {
       requireEngine(spec, proposer.state());
     }
+    List<String> dataWarnings =
+        new DataChecks(proposer.state(), Instant.parse(cluster.now())).check(service, spec);
     survey.refuseTaken(spec, service.ports(), proposer.state());
     String rolledBack = why;
     String deploy = why == null ? deploy(exchange, proposer.state()) : null;
@@ -306,6 +314,7 @@ final class ServiceRoutes {
     warnings.addAll(SourceWarning.of(service, proposer.state()));
     warnings.addAll(AwaitedJobWarning.of(service.id(), proposer.state()));
     warnings.addAll(EgressWarnings.of(spec, service.spec()));
+    warnings.addAll(dataWarnings);
     warnings.addAll(
         RequestFields.printable(
             StackedReplicas.warnings(service, proposer.state(), Instant.parse(cluster.now()))));

@@ -209,6 +209,13 @@ public final class VolumeWriters {
         || homes(others(service, volume).toList()).stream().anyMatch(one -> one.hasOldCopyOn(node));
   }
 
+  /** The other services that write to the volume on that node. */
+  Stream<ServiceRecord> writersOn(ServiceRecord service, String volume, NodeRecord node) {
+    return others(service, volume)
+        .filter(writer -> writer.home != null && writer.home.nodeId().equals(node.id()))
+        .map(User::service);
+  }
+
   /** Whether a service whose first task has no node yet writes to one of these volumes. */
   boolean hasUnplacedWriter(ServiceRecord service, long slot, List<SlotSource> volumes) {
     return volumes.stream()

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.daemon.state.Constraint;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.ClusterState;
@@ -63,12 +64,7 @@ public record WaitingSlot(
     ClusterState state = cluster.state();
     String name = service.name() + "." + slot;
     List<String> nodes = hold.homes().stream().map(home -> home.hostname(state)).sorted().toList();
-    String data =
-        ServiceVolumes.text(
-            hold.sources().stream()
-                .map(source -> source.nameOn(service, slot, homeNode(state, hold)))
-                .distinct()
-                .toList());
+    String data = hold.describeSources(state, service, slot);
     VolumeWriters.Move move = cluster.moveOf(service, slot, hold.sources());
     if (move != null) {
       String moved = move.service().name() + "." + move.slot();
@@ -113,6 +109,13 @@ public record WaitingSlot(
     String name = service.name() + "." + slot;
     Map<String, String> labels = service.spec().labels();
     boolean ofProject = labels != null && labels.containsKey(ComposeLabels.NODE);
+    if (labels != null
+        && ofProject
+        && Constraint.of(service.spec().taskTemplate())
+            .contains(ComposeLabels.tieTo(String.valueOf(labels.get(ComposeLabels.NODE))))) {
+      return "copy its data while it is stopped, and deploy the project on the new node with --accept-data, or run `meshctl service move --no-copy %s NODE`"
+          .formatted(name);
+    }
     return !ofProject && hold.sources().stream().allMatch(source -> source.kind().isNamedVolume())
         ? "move it with its data by `meshctl service move %s NODE`".formatted(name)
         : "copy its data while it is stopped, and run `meshctl service move --no-copy %s NODE`"
@@ -120,7 +123,7 @@ public record WaitingSlot(
   }
 
   /** The hostname of the node with the first source that a slot has left behind. */
-  private static String leftOn(ClusterState state, SlotHold hold) {
+  static String leftOn(ClusterState state, SlotHold hold) {
     String id = String.valueOf(hold.sources().getFirst().writtenOn());
     return hold.homes().getFirst().hostnameOfCopy(state, id);
   }

@@ -71,6 +71,12 @@ public final class VolumeFindings {
     String held =
         "service %s is held on %s by its %s"
             .formatted(service.name(), volumes.holders(), volumes.text());
+    if (volumes.onlyFiles() && volumes.movable()) {
+      notes.note(
+          FindingCode.VOLUME_HELD_BY_FILE,
+          "service " + volumes.fileHold(service.name()),
+          ServiceVolumes.READ_ONLY_ADVICE);
+    }
     if (wait == null || !volumes.movable()) {
       notes.ok(held);
     } else {

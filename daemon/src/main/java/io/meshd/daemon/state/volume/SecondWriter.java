@@ -1,0 +1,83 @@
+package io.meshd.daemon.state.volume;
+
+import io.meshd.api.SpecOutline;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service that would follow a volume to the files on which another stack runs the same program.
+ * That is usually one file with a fixed volume name, deployed under two names.
+ *
+ * @param text names the other writer, and what to do
+ * @param unavoidable whether the constraints leave no other node, so that Swarm would do the same
+ */
+public record SecondWriter(String text, boolean unavoidable) {
+
+  /**
+   * @param service with its new spec
+   * @return null unless the service's only replica would join such a writer
+   */
+  public static @Nullable SecondWriter of(ClusterState state, ServiceRecord service, Instant now) {
+    if (ServiceSpecs.job(service.spec())
+        || ServiceSpecs.replicas(service.spec()) > 1
+        || !LocalVolumes.areTracked(service)) {
+      return null;
+    }
+    VolumeWriters writers = new VolumeWriters(state);
+    long slot = LocalVolumes.slotsInUse(state, service).stream().findFirst().orElse(1L);
+    SlotHold hold =
+        SlotHold.of(writers, service, slot, writers.recorded(service, slot), List.of(), now);
+    NodeRecord node = hold.requiredNode(state);
+    if (node == null) {
+      return null;
+    }
+    for (SlotSource source : hold.sources()) {
+      boolean isNew =
+          !service.homes().containsKey(slot) || !source.wasMounted(service.homes().get(slot));
+      String volume = source.nameOn(service, slot, node);
+      ServiceRecord other =
+          writers
+              .writersOn(service, volume, node)
+              .filter(one -> isNew && source.writable() && isRival(state, service, one))
+              .min(Comparator.comparing(ServiceRecord::name))
+              .orElse(null);
+      if (other != null) {
+        return new SecondWriter(
+            "%s would write to volume %s on %s, where %s runs the same image on those files: give the volume another name, mount it with :ro, or add a constraint that names a node"
+                .formatted(service.name(), volume, node.hostname(), other.name()),
+            !LocalVolumes.hasOtherNode(state, service, node.id()));
+      }
+    }
+    return null;
+  }
+
+  private static boolean isRival(ClusterState state, ServiceRecord service, ServiceRecord other) {
+    return !ServiceSpecs.job(other.spec())
+        && !Objects.equals(stack(service), stack(other))
+        && repository(service).equals(repository(other))
+        && state.tasks().values().stream()
+            .filter(TaskRecord::wanted)
+            .anyMatch(task -> task.serviceId().equals(other.id()));
+  }
+
+  private static @Nullable String stack(ServiceRecord service) {
+    Map<String, String> labels = service.spec().labels();
+    return labels == null ? null : labels.get(SpecOutline.STACK_LABEL);
+  }
+
+  /** The image without its tag and digest, and without the name of Docker's own registry. */
+  private static String repository(ServiceRecord service) {
+    return String.valueOf(service.spec().taskTemplate().containerSpec().image())
+        .replaceFirst("(:[^/:@]*)?(@.*)?$", "")
+        .replaceFirst("^(docker\\.io/)?(library/)?", "");
+  }
+}

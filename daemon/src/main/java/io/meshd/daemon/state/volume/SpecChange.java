@@ -1,0 +1,80 @@
+package io.meshd.daemon.state.volume;
+
+import io.meshd.api.ServiceVolumes;
+import io.meshd.api.Services;
+import io.meshd.api.settings.DisposableData;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeCondition;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.VolumeHome;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Judges a new spec of a service by where its slots have their data, before anything stops. */
+public record SpecChange(ClusterState state, ServiceRecord old, Services.ServiceSpec spec) {
+
+  /** Why a slot could not run with its data under the new spec, and what to do; or null. */
+  public @Nullable String refusal(Instant now) {
+    ServiceRecord next = old.with(spec);
+    // The homes of a service with disposable data are not kept up to date.
+    if (!LocalVolumes.areTracked(next) || DisposableData.isSet(old.spec().labels())) {
+      return null;
+    }
+    VolumeWriters writers = new VolumeWriters(state);
+    for (long slot : LocalVolumes.slotsInUse(state, next)) {
+      VolumeHome home = old.homes().get(slot);
+      SlotHold before = SlotHold.of(writers, old, slot, home, List.of(), now);
+      SlotHold after = SlotHold.of(writers, next, slot, home, List.of(), now);
+      String name = old.name() + "." + slot;
+      NodeRecord node = home == null ? null : home.node(state);
+      if (after.reason() == before.reason()) {
+        continue;
+      }
+      if (after.reason() == SlotHold.Reason.LEFT_BEHIND) {
+        return "%s would start without the data in its %s, which stayed on %s when the slot moved: %s"
+            .formatted(
+                name,
+                after.describeSources(state, next, slot),
+                WaitingSlot.leftOn(state, after),
+                WaitingSlot.howToReturn(state, name, after));
+      }
+      if (after.reason() == SlotHold.Reason.EXCLUDED
+          && node != null
+          && !node.is(NodeCondition.LEFT)) {
+        return "the new constraints exclude %s, where %s has its %s: first %s; if it can do without that data, add the label %s=true"
+            .formatted(
+                node.hostname(),
+                name,
+                after.describeSources(state, next, slot),
+                WaitingSlot.howToMove(next, slot, after),
+                DisposableData.KEY);
+      }
+    }
+    return null;
+  }
+
+  /** Warns of further replicas that mount the source which a held slot has had for itself. */
+  public List<String> warnings() {
+    if (ServiceSpecs.replicas(old.spec()) > 1 || ServiceSpecs.replicas(spec) <= 1) {
+      return List.of();
+    }
+    ServiceRecord next = old.with(spec);
+    for (long slot : LocalVolumes.slotsInUse(state, old)) {
+      VolumeHome home = old.homes().get(slot);
+      List<String> shared =
+          SlotSource.of(next, slot, home).stream()
+              .filter(one -> one.writtenOn() != null && !SlotSource.hasSlotInName(one.mount()))
+              .map(one -> String.valueOf(one.mount().source()))
+              .toList();
+      if (home != null && !shared.isEmpty()) {
+        return List.of(
+            "only %s.%d stays with its %s on %s: further replicas share those files on that node, and get whatever any other node has under that name"
+                .formatted(old.name(), slot, ServiceVolumes.text(shared), home.hostname(state)));
+      }
+    }
+    return List.of();
+  }
+}
