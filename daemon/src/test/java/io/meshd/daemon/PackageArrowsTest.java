@@ -160,9 +160,9 @@ class PackageArrowsTest {
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state state.view tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
-      rest.move:          cluster.command cluster.control cluster.orchestrate host.linux http
-                          rest.container rest.request state state.format state.template state.volume
-                          tasks.engine
+      rest.move:          cluster.command cluster.control cluster.orchestrate host.disk host.linux
+                          http rest.container rest.request state state.format state.template
+                          state.volume tasks.engine tasks.runtime
       rest.network:       cluster.command cluster.control host.link http observe.access rest.request
                           state state.check state.format state.machine state.view tasks.engine
                           tasks.plugin tasks.reconcile
@@ -185,7 +185,7 @@ class PackageArrowsTest {
       tasks.container:    host.disk host.link host.linux host.socket http state tasks.engine tasks.plugin
                           tasks.runtime
       tasks.egress:       host.firewall host.link host.linux state tasks.runtime
-      tasks.engine:       http
+      tasks.engine:       host.disk host.linux http
       tasks.plugin:       tasks.egress host.disk host.link host.linux http network.dns state state.view
                           tasks.engine tasks.reconcile
       tasks.process:      tasks.egress host.disk host.firewall host.link host.linux host.socket tasks.runtime

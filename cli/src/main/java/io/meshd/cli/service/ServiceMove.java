@@ -6,16 +6,21 @@ import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.SignalHandler;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.UsageFailure;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -65,35 +70,39 @@ public final class ServiceMove extends CliCommand {
 
   private void cancel(Progress progress) {
     Moves.Move move = api().post(path(argument(0), "cancel-move"), null, Moves.Move.class);
-    if (move.warning() != null) {
-      session().err().println("Warning: " + PlainText.line(move.warning()));
-    }
+    warn(move);
     try {
       if (!detach) {
         new SlotWatch(session(), move, progress).awaitTask(move.fromId(), quiet);
       }
     } finally {
-      out().printf("The move was cancelled, and %s stays on %s.%n", move.name(), move.from());
+      out().println(cancelled(move));
     }
   }
 
+  private void warn(Moves.Move move) {
+    if (move.warning() != null) {
+      session().err().println("Warning: " + PlainText.line(move.warning()));
+    }
+  }
+
+  private static String cancelled(Moves.Move move) {
+    return "The move was cancelled, and %s stays on %s.".formatted(move.name(), move.from());
+  }
+
   private void move(Progress progress) {
-    Moves.Move move =
-        api()
-            .post(
-                path(argument(0), "move"),
-                new Moves.Request(argument(1), noCopy),
-                Moves.Move.class);
+    Moves.Move move = begin(progress);
+    warn(move);
     SlotWatch watch = new SlotWatch(session(), move, progress);
     if (!move.volumes().isEmpty()) {
       String unfinished =
-          "Unless another command has ended the move, %1$s stays stopped: run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`."
+          "If %1$s stays stopped, run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`."
               .formatted(move.name(), move.to());
       try (SignalHandler _ = SignalHandler.failing(session().err(), unfinished)) {
         watch.awaitStop();
         copy(move, progress);
       } catch (Failure e) {
-        throw new Failure(e.text() + "\n" + unfinished);
+        undo(move, progress, e.text(), unfinished);
       }
     }
     try {
@@ -101,9 +110,51 @@ public final class ServiceMove extends CliCommand {
         watch.awaitTask(move.toId(), quiet);
       }
     } catch (Failure e) {
-      throw new Failure(e.text() + "\n" + result(move));
+      throw new Failure(e.text() + "\n" + result(move, false) + wayBack(move));
     }
-    out().println(result(move));
+    out().println(result(move, watch.hasSeenTaskRun()));
+  }
+
+  /** Repeats the request while the target pulls the image, during which nothing stops. */
+  private Moves.Move begin(Progress progress) {
+    Moves.Request request = new Moves.Request(argument(1), noCopy);
+    while (true) {
+      try {
+        return api().post(path(argument(0), "move"), request, Moves.Move.class);
+      } catch (ApiFailure e) {
+        if (e.status() != Moves.PULLING) {
+          throw e;
+        }
+        progress.show("image", "pulling on " + argument(1));
+      }
+    }
+  }
+
+  /**
+   * Cancels the move after a failure, unless the leader has done so, and waits for the task on the
+   * old node. Returns only if the move has succeeded after all.
+   */
+  private void undo(Moves.Move move, Progress progress, String error, String unfinished) {
+    String path = path(move.name(), "cancel-move") + "?move=" + move.id();
+    String outcome = unfinished;
+    try {
+      ClusterPoll poll = new ClusterPoll(session().clock(), why -> progress.show("retrying", why));
+      List<Moves.Move> response = new ArrayList<>();
+      var _ =
+          poll.until(Duration.ZERO, () -> api().post(path, null, Moves.Move.class), response::add);
+      Moves.Move ended = response.getFirst();
+      if (ended.fromId().equals(move.toId())) {
+        return;
+      }
+      warn(ended);
+      outcome = cancelled(ended);
+      if (!detach) {
+        new SlotWatch(session(), ended, progress).awaitTask(ended.fromId(), quiet);
+      }
+    } catch (Failure e) {
+      outcome = e.text() + "\n" + outcome;
+    }
+    throw new Failure(error + "\n" + outcome);
   }
 
   private void copy(Moves.Move move, Progress progress) {
@@ -131,11 +182,21 @@ public final class ServiceMove extends CliCommand {
     }
   }
 
-  private String result(Moves.Move move) {
+  private static String wayBack(Moves.Move move) {
+    return move.volumes().isEmpty()
+        ? ""
+        : " meshd does not go back by itself, because the task may have written to the copy on %s. To run it on the old one, without such changes, use `meshctl service move --no-copy %s %s`."
+            .formatted(move.to(), move.name(), move.from());
+  }
+
+  /** {@code runs}: whether a task is known to run on the copy, which makes the old one needless. */
+  private String result(Moves.Move move, boolean runs) {
     String moved = move.name() + " is on " + move.to();
     if (!move.volumes().isEmpty()) {
-      return "%s now. The old copy stays on %s; remove it there with `%s`."
-          .formatted(moved, move.from(), Moves.removal(move.volumes()));
+      String removal =
+          "; remove it with `%s`.".formatted(Moves.removal(move.from(), move.volumes()));
+      return "%s now. The old copy stays on %s%s"
+          .formatted(moved, move.from(), runs ? removal : ".");
     }
     return noCopy ? moved + " now, with whatever data that node has." : moved + " already.";
   }

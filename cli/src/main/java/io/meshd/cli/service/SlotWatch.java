@@ -37,6 +37,8 @@ final class SlotWatch {
   /** The IDs of the tasks that had ended or were stopping at the last reading; null before. */
   private @Nullable Set<String> endedEarlier;
 
+  private boolean stable;
+
   private record Reading(Services.Service service, List<Tasks.Task> tasks, Nodes.Node node) {}
 
   SlotWatch(Session session, Moves.Move move, Progress progress) {
@@ -112,7 +114,13 @@ final class SlotWatch {
     if (watches.hasHeld("idle", !busy, ClusterPoll.PATIENCE)) {
       throw failure(where, wanted.stream().filter(this::isInSlot).findAny().orElse(null));
     }
-    return watches.hasHeld("stable", runs, Convergence.monitor(now.service));
+    stable = watches.hasHeld("stable", runs, Convergence.monitor(now.service));
+    return stable;
+  }
+
+  /** Whether {@link #awaitTask} has seen a task run for the monitor period. */
+  boolean hasSeenTaskRun() {
+    return stable;
   }
 
   /**

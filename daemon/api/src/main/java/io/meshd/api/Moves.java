@@ -3,11 +3,13 @@ package io.meshd.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of {@code meshctl service move}. A slot is {@code SERVICE[.SLOT]} in the paths. */
 public final class Moves {
+  /** The HTTP status of a move that has not begun, because its target is pulling the image. */
+  public static final int PULLING = 425;
+
   private Moves() {}
 
   /** {@code node}: the target's hostname or ID. */
@@ -21,7 +23,7 @@ public final class Moves {
    * @param name {@code SERVICE.SLOT}
    * @param fromId empty if the slot had no data; {@code from} and {@code to} are hostnames
    * @param volumes those to copy; empty if nothing is left to do
-   * @param warning what a cancelled move has left behind
+   * @param warning what could not be checked, or what a cancelled move has left behind
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Move(
@@ -64,11 +66,8 @@ public final class Moves {
     }
   }
 
-  /** The shell commands that remove volumes, which the containers of ended tasks still hold. */
-  public static String removal(List<String> volumes) {
-    return "docker ps -aq %s | xargs -r docker rm; docker volume rm %s"
-        .formatted(
-            volumes.stream().map(name -> "-f volume=" + name).collect(Collectors.joining(" ")),
-            String.join(" ", volumes));
+  /** The command that removes the copies that a move has superseded. */
+  public static String removal(String node, List<String> volumes) {
+    return "meshctl volume rm --node %s %s".formatted(node, String.join(" ", volumes));
   }
 }

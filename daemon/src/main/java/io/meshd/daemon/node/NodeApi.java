@@ -153,7 +153,8 @@ final class NodeApi implements AutoCloseable {
     WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
     new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
     new PortForwardRoutes(cluster, relayParts).addTo(routes);
-    new VolumeRoutes(cluster, relayParts, engine).addTo(routes);
+    new VolumeRoutes(cluster, relayParts, engine, tasks.map(NodeTasks::images), config.runDir())
+        .addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     sourceCheck.addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
@@ -205,8 +206,6 @@ final class NodeApi implements AutoCloseable {
     dashboard.addToSocket(server.routes(), () -> cluster.control().localStatus().nodeAddress());
     plainServers.open(address, dashboard::addToPlain);
   }
-
-  
 
   MountedSockets mountedSockets() {
     return mountedSockets;

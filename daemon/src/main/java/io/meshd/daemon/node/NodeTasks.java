@@ -30,6 +30,7 @@ import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.HeldSlots;
+import io.meshd.daemon.tasks.runtime.ImageStore;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.PrivateFiles;
@@ -232,6 +233,10 @@ final class NodeTasks implements AutoCloseable {
   /** Process tasks and container tasks. */
   CombinedRuntime all() {
     return tasks;
+  }
+
+  ImageStore images() {
+    return containers.images();
   }
 
   Engine engine() {

@@ -1,19 +1,23 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.format.Command;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.junit.jupiter.api.Test;
 
 /** What {@code service move} decides and waits for. {@code ServiceMoveTest} copies real volumes. */
@@ -25,6 +29,10 @@ class MoveRulesTest extends MeshctlOnSimulation {
 
   private volatile boolean sourceHasVolume = true;
   private volatile boolean everyNodeHasVolume;
+  private volatile boolean discarded;
+
+  /** The responses of host3 to the check before a move. The last one stays. */
+  private final Deque<String> readiness = new ConcurrentLinkedDeque<>(List.of("{'spareBytes':9}"));
 
   /** Only host2 has the volume. */
   @Override
@@ -32,7 +40,14 @@ class MoveRulesTest extends MeshctlOnSimulation {
     String response;
     if (path.contains("/volumes/receive?")) {
       response = lastReport + "\n";
+    } else if (path.contains("/volumes/check?")) {
+      response = "{'usedBytes':9}";
+      if (!node.id().equals("n2")) {
+        response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
+      }
+      response = response.replace('\'', '"');
     } else if (path.contains("/volumes/discard?")) {
+      discarded = true;
       response = "[]";
     } else if (path.contains("/volumes?")) {
       response =
@@ -52,11 +67,18 @@ class MoveRulesTest extends MeshctlOnSimulation {
     meshctl("node update --availability active host3");
   }
 
+  /** As after a command that was killed before the copy began. */
   private void givenUnfinishedMove() {
     givenOnHost2("db", ROWS);
-    lastReport = "{\"Step\":\"FAILED\",\"Error\":\"no space left on device\"}";
-    run("service move db host3").assertFails("no space left", "move --cancel db.1");
-    lastReport = "{\"Step\":\"DONE\"}";
+    String at = simulation.at();
+    SlotMove move = new SlotMove("m", "n2", "n3", List.of("rows"), SlotMove.Phase.COPYING, at);
+    machine.done(new Command.BeginMove(at, machine.service("db").id(), 1, move));
+    pass(10);
+  }
+
+  private void givenReadiness(String... responses) {
+    readiness.clear();
+    readiness.addAll(List.of(responses));
   }
 
   private void assertRefused(String arguments, String... texts) {
@@ -69,7 +91,10 @@ class MoveRulesTest extends MeshctlOnSimulation {
   @Test
   void movesTheSlotAndNamesTheOldCopy() {
     givenOnHost2("db", ROWS);
-    run("service move db host3").assertPrints("running on host3", "old copy stays on host2");
+    run("service move db host3")
+        .assertPrints(
+            "running on host3",
+            "old copy stays on host2; remove it with `meshctl volume rm --node host2 rows`");
     assertEquals("0/0/1", spread("db"));
     run("service move db.1 host3").assertPrints("db.1 is on host3 already");
   }
@@ -78,7 +103,61 @@ class MoveRulesTest extends MeshctlOnSimulation {
   void failsIfTheNewTaskFails() {
     givenOnHost2("db", ROWS);
     scriptNewTasks("run=2s exit=3");
-    run("service move db host3").assertFails("does not run on host3", "old copy stays on host2");
+    MeshctlResult result = run("service move db host3");
+    result.assertFails("does not run on host3", "old copy stays on host2", "--no-copy db.1 host2");
+    assertFalse(result.err().contains("volume rm"), result.err());
+    pass(600);
+    assertEquals("n3", Objects.requireNonNull(machine.service("db").homes().get(1L)).nodeId());
+  }
+
+  @Test
+  void advisesNoRemovalUnlessItHasSeenTheTaskRun() {
+    givenOnHost2("db", ROWS);
+    meshctl("service scale db=0");
+    assertFalse(meshctl("service move db host3").contains("volume rm"));
+    everyNodeHasVolume = true;
+    assertRefused("db host2", "may be the only copy");
+    meshctl("service scale db=1");
+    assertRefused("db host2", "`meshctl volume rm --node host2 rows`");
+  }
+
+  @Test
+  void copyThatWasLeftWithoutACopyIsNotCalledSuperseded() {
+    givenOnHost2("db", ROWS);
+    meshctl("service move --no-copy db host3");
+    everyNodeHasVolume = true;
+    assertRefused("db host2", "may be the only copy", "move --no-copy db.1 host2");
+  }
+
+  @Test
+  void failedCopyStartsTheTaskOnItsOldNode() {
+    givenOnHost2("db", ROWS);
+    lastReport = "{\"Step\":\"FAILED\",\"Error\":\"no space left on device\"}";
+    run("service move db host3").assertFails("no space left", "db.1 stays on host2");
+    assertEquals("0/1/0", spread("db"));
+    assertTrue(discarded);
+  }
+
+  @Test
+  void cancelKeepsTheCopyWhileTheOriginalIsOutOfReach() {
+    givenUnfinishedMove();
+    loseNode(2);
+    assertTrue(run("service move -d --cancel db").err().contains("host2 cannot confirm"));
+    assertFalse(discarded);
+  }
+
+  @Test
+  void stopsNothingUntilTheTargetIsPrepared() {
+    givenOnHost2("db", ROWS);
+    givenReadiness("{'pulling':true}", "{'problem':'it cannot get the image'}");
+    assertRefused("db host3", "host3 is not prepared: it cannot get the image");
+    assertRefused("--no-copy db host3", "it cannot get the image");
+    givenReadiness("{'spareBytes':8}");
+    assertRefused("db host3", "free some disk space");
+    givenReadiness("{'spareBytes':9,'remap':'200000.200000'}");
+    assertRefused("db host3", "differ in userns-remap");
+    givenReadiness("{'pulling':true}", "{'spareBytes':9}");
+    run("service move db host3").assertPrints("pulling on host3", "running on host3");
   }
 
   @Test
@@ -98,7 +177,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
     loseNode(3);
     MeshctlResult result = run("service move --cancel db");
     result.assertPrints("db.1 stays on host2");
-    assertTrue(result.err().contains("a partial copy may remain on host3"), result.err());
+    assertTrue(result.err().contains("may remain on host3"), result.err());
     assertEquals("0/1/0", spread("db"));
     assertRefused("--cancel db", "no unfinished move");
   }
@@ -119,6 +198,8 @@ class MoveRulesTest extends MeshctlOnSimulation {
     givenOnHost2("db", ROWS);
     sourceHasVolume = false;
     assertRefused("db host3", "volume rows does not exist on host2");
+    describeNode(3, "meshd.log-format", "17");
+    assertRefused("db host3", "meshd on host3 is too old to copy volumes");
     describeNode(3, "meshd.log-format", "16");
     assertRefused("db host3", "meshd older than " + VersionFloor.RELEASE);
   }

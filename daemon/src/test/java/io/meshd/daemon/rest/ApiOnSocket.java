@@ -20,6 +20,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.engine.Engine;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -129,6 +130,10 @@ public abstract class ApiOnSocket {
 
   /** The response of another node. */
   protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
+    if (path.startsWith("/mesh/v1/local/volumes/check?")) {
+      // Every node is prepared for a move.
+      return new ByteArrayInputStream("{\"usedBytes\":0}".getBytes(StandardCharsets.UTF_8));
+    }
     throw new IOException("no node here");
   }
 

@@ -46,23 +46,23 @@ class DatabaseMoveTest {
       String from = "n2";
       for (String victim : List.of("nothing", "command", "source", "target", "leader")) {
         String to = from.equals("n2") ? "n3" : "n2";
-        String files = victim.equals("nothing") ? null : interrupt(moves, victim, from, to);
-        String output = moves.meshctl("service move db " + to).orFail();
+        if (!victim.equals("nothing")) {
+          interrupt(moves, victim, from, to);
+        }
+        moves.meshctl("service move db " + to).orFail();
 
         await(victim).untilAsserted(() -> sql(cluster, to, "select 1").orFail());
         assertEquals(checksum, sql(cluster, to, CHECKSUM).orFail(), victim);
-        if (files != null) {
-          assertEquals(files, tableFiles(moves, to), victim);
-        }
+        assertEquals(tableFiles(moves, from), tableFiles(moves, to), victim);
         moves.awaitNoHelpers("n2", "n3");
-        cluster.sh(from, output.split("`", -1)[1]);
+        moves.remove(from, "rows");
         from = to;
       }
     }
   }
 
-  /** Leaves an unfinished move, and returns the source's {@link #tableFiles}. */
-  private static String interrupt(MovedVolumes moves, String victim, String from, String to)
+  /** Interrupts a move. Only a lost leader leaves it unfinished. */
+  private static void interrupt(MovedVolumes moves, String victim, String from, String to)
       throws InterruptedException {
     Process command = moves.startMove("db", "rows", from, to);
     if (victim.equals("command")) {
@@ -74,9 +74,12 @@ class DatabaseMoveTest {
       moves.cluster().start(node);
       List.of("n1", "n2", "n3").forEach(moves::awaitReady);
     }
-    assertEquals("", moves.nodeOf("db"), victim);
+    if (victim.equals("leader")) {
+      assertEquals("", moves.nodeOf("db"));
+    } else {
+      moves.awaitUndone("db", from, to);
+    }
     moves.in(from, "rows", "rm zz");
-    return tableFiles(moves, from);
   }
 
   /** The checksums of the table's files, which reading the frozen table does not change. */

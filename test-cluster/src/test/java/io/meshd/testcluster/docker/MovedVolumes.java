@@ -41,13 +41,10 @@ record MovedVolumes(Cluster cluster) {
 
   /**
    * Starts a move, and returns during its copy. The volume gets the sparse file {@code zz} for
-   * that, which takes long to copy, and whose size needs an extended tar header.
+   * that, whose checksum takes minutes.
    */
   Process startMove(String service, String volume, String from, String to) {
-    in(from, volume, "truncate -s 9G zz");
-    if (cluster.engine(to, "volume", "inspect", volume).ok()) {
-      in(to, volume, "rm -f zz");
-    }
+    in(from, volume, "truncate -s 500G zz");
     Process command =
         cluster.background(
             cluster.state().resolve("move.log"), "n1", "meshctl", "service", "move", service, to);
@@ -59,6 +56,22 @@ record MovedVolumes(Cluster cluster) {
   static void kill(Process command) throws InterruptedException {
     command.descendants().forEach(ProcessHandle::destroyForcibly);
     command.destroyForcibly().waitFor();
+  }
+
+  /** Waits until a failed move has left the service on its old node, and nothing on the target. */
+  void awaitUndone(String service, String from, String to) {
+    await().until(() -> nodeOf(service), from::equals);
+    await().untilAsserted(() -> meshctl("exec " + service + " true").orFail());
+    awaitNoHelpers(from, to);
+    await().until(() -> cluster.sh(to, "docker volume ls -q -f label=meshd.move"), String::isEmpty);
+  }
+
+  /** Removes the volumes with the Engine alone, whatever meshd knows of them. */
+  void remove(String node, String volume) {
+    cluster.sh(
+        node,
+        "docker ps -aq -f volume=%1$s | xargs -r docker rm; docker volume rm %1$s"
+            .formatted(volume));
   }
 
   void awaitReady(String node) {

@@ -30,12 +30,44 @@ class ServiceMoveTest {
       head -c 3000000 /dev/urandom >random; echo >$(printf 'long%.0s' $(seq 50)); echo >é
       echo >setuid; chown 4000000:99 setuid d; chmod 4755 setuid; chmod 3770 d; chmod 500 closed
       echo >ancient; touch -d 1960-01-01 ancient; touch -d 2001-02-03 d/f d; chown 70:71 .; chmod 750 .
+      mknod null c 1 3; mknod disk b 7 200; echo >"$(printf 'new\\nline\\377')"; echo >./-dash; : >empty
+      truncate -s 64M sparse; echo data >>sparse; truncate -s 128M sparse; ln -P absolute linked
+      mkdir shared; echo >shared/before; echo >capable; chown 5:6 capable
+      /usr/bin/python3 - <<'END'
+      import os, struct
+      entries = [(1, 7, -1), (2, 5, 1), (2, 6, 4000000), (4, 5, -1), (16, 7, -1), (32, 0, -1)]
+      acl = struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *entry) for entry in entries)
+      os.setxattr('random', 'system.posix_acl_access', acl)
+      os.setxattr('shared', 'system.posix_acl_default', acl)
+      open('shared/after', 'w').close()
+      os.setxattr('capable', 'security.capability', struct.pack('<5I', 0x2000001, 1 << 10, 0, 0, 0))
+      for path in '.', 'closed', 'closed/f', 'sparse':
+          os.setxattr(path, 'user.a=b', b'binary\\0\\n')
+          os.setxattr(path, 'user.empty', b'')
+      for path in 'd', 'fifo', 'dangling':
+          os.setxattr(path, 'trusted.note', b'kept', follow_symlinks=False)
+      END
       """;
 
+  /** Uses nothing that the copy uses. For a file, it lists where the first data and hole are. */
   private static final String LISTING =
       """
-      find . ! -name ancient -printf '%p %y %m %U:%G %n %l %Ts\\n' | sort
-      find . -type f | sort | xargs md5sum
+      /usr/bin/python3 - <<'END' | sort
+      import hashlib, os, stat
+      for path in ['.'] + [top + '/' + name for top, ds, fs in os.walk('.') for name in ds + fs]:
+          s = os.lstat(path)
+          row = [path, oct(s.st_mode), s.st_uid, s.st_gid, s.st_nlink, s.st_rdev, s.st_mtime_ns]
+          for name in sorted(os.listxattr(path, follow_symlinks=False)):
+              row += [name, os.getxattr(path, name, follow_symlinks=False)]
+          if stat.S_ISLNK(s.st_mode):
+              row += [os.readlink(path)]
+          if stat.S_ISREG(s.st_mode) and s.st_size:
+              with open(path, 'rb') as file:
+                  row += [hashlib.sha256(file.read()).hexdigest()]
+                  data = os.lseek(file.fileno(), 0, os.SEEK_DATA)
+                  row += [data, os.lseek(file.fileno(), data, os.SEEK_HOLE)]
+          print(ascii(row))
+      END
       """;
 
   private final Cluster cluster = Cluster.up(ServiceMoveTest.class, "--docker");
@@ -65,15 +97,26 @@ class ServiceMoveTest {
     assertRefused(
         moves.meshctl("service move store n3"), "container backup uses volume rows on n2");
     cluster.sh("n2", "docker rm -f backup");
+    Path only = cluster.state().resolve("n2").resolve("only");
+    cluster.sh("n2", "mkdir '%1$s' && mount --bind '%1$s' /mnt && mkdir /mnt/conf".formatted(only));
+    cluster.sh("n2", "docker tag busybox localhost:1/app");
+    moves.createOn(
+        "n2",
+        "app",
+        "--init --mount src=app,dst=/a --mount type=bind,src=/mnt/conf,dst=/c,ro localhost:1/app sleep 100000");
+    assertRefused(moves.meshctl("service move app n3"), "bind source /mnt/conf does not exist");
+    cluster.sh("n3", "mount --bind '%s' /mnt".formatted(only));
+    assertRefused(moves.meshctl("service move app n3"), "cannot get the image localhost:1/app");
+    moves.meshctl("service rm app").orFail();
 
     assertEquals(task, moves.meshctl("service ps -q -f desired-state=running store").orFail());
   }
 
   @Test
   @Order(2)
-  void sourceServesOnlyTheMovesVolumesAndOnlyToItsTarget() throws InterruptedException {
+  void sourceServesOnlyTheMovesTargetAndAKilledCommandCancels() throws InterruptedException {
     cluster.sh("n2", "docker volume create private");
-    MovedVolumes.kill(moves.startMove("store", "rows", "n2", "n3"));
+    Process copying = moves.startMove("store", "rows", "n2", "n3");
 
     assertEquals("", moves.nodeOf("store"));
     String id = moveId();
@@ -81,6 +124,8 @@ class ServiceMoveTest {
     assertEquals("403", fetch("n3", id, "private"));
     assertEquals("403", fetch("n3", "other", "wal"));
     assertEquals("403", fetch("n1", id, "wal"));
+    MovedVolumes.kill(copying);
+    moves.awaitUndone("store", "n2", "n3");
   }
 
   @Test
@@ -100,14 +145,20 @@ class ServiceMoveTest {
 
   @Test
   @Order(4)
-  void concurrentRepeatsFinishAnInterruptedMove() throws InterruptedException {
+  void failedCopiesLeaveNothingAndConcurrentCommandsCopyEverything() throws InterruptedException {
     Process copying = moves.startMove("store", "rows", "n2", "n3");
     cluster.kill("n3");
     assertEquals(1, copying.waitFor());
     cluster.start("n3");
     moves.awaitReady("n3");
-    moves.in("n2", "rows", "rm zz");
+    moves.awaitUndone("store", "n2", "n3");
+    // tar can read a path beyond PATH_MAX, but cannot create it.
+    moves.in("n2", "rows", "rm zz; c=$(printf '%0249d/' $(seq 10)); mkdir -p a/$c b/$c; mv b a/$c");
+    assertRefused(moves.meshctl("service move -d store n3"), "too long", "store.1 stays on n2");
+    moves.awaitUndone("store", "n2", "n3");
+    moves.in("n2", "rows", "rm -r a");
     String listing = moves.in("n2", "rows", LISTING);
+    assertTrue(listing.contains("trusted.note") && listing.contains("67108864"), listing);
 
     CompletableFuture<CommandResult> other =
         CompletableFuture.supplyAsync(
@@ -115,7 +166,7 @@ class ServiceMoveTest {
             Thread::startVirtualThread);
     List<CommandResult> both = List.of(moves.meshctl("service move store.1 n3"), other.join());
 
-    String last = "store.1 is on n3 now. The old copy stays on n2; remove it there with `";
+    String last = "store.1 is on n3 now. The old copy stays on n2; remove it with `";
     assertTrue(both.stream().anyMatch(one -> one.ok() && one.out().contains(last)), both::toString);
     assertEquals("n3", moves.nodeOf("store"));
     assertEquals(listing, moves.in("n3", "rows", LISTING));
@@ -131,9 +182,9 @@ class ServiceMoveTest {
   @Order(5)
   void refusalNamesTheCommandThatRemovesAnOldCopy() {
     for (String volume : List.of("rows", "wal")) {
-      CommandResult refused = moves.meshctl("service move store n2");
-      assertRefused(refused, "n2 has a volume " + volume);
-      cluster.sh("n2", refused.err().split("`", -1)[1]);
+      assertRefused(
+          moves.meshctl("service move store n2"), "`meshctl volume rm --node n2 " + volume + "`");
+      moves.remove("n2", volume);
       assertFalse(cluster.engine("n2", "volume", "inspect", volume).ok());
     }
   }
@@ -168,7 +219,7 @@ class ServiceMoveTest {
             "n1",
             "curl -fsS --unix-socket /run/meshd/meshd.sock http://meshd/mesh/v1/state | jq .Version");
     byte[] request =
-        "{\"moveId\":\"%s\",\"volumes\":[\"%s\"],\"version\":%s}"
+        "{\"moveId\":\"%s\",\"volumes\":[\"%s\"],\"version\":%s,\"chunked\":true}"
             .formatted(moveId, volume, version)
             .getBytes(StandardCharsets.UTF_8);
     return cluster.sh(

@@ -98,7 +98,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
               .formatted(source.hostname(), noCopy()));
     }
     for (NodeRecord node : List.of(source, target)) {
-      if (!node.knows(CommandFormat.HELD_SLOTS)) {
+      if (!node.knows(CommandFormat.VOLUME_CALLS)) {
         throw refusal(
             "meshd on %s is too old to copy volumes: upgrade it".formatted(node.hostname()));
       }
@@ -267,16 +267,14 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   private String existing(String volume) {
     VolumeHome home = slot.home();
     String node = target.hostname();
-    String removal = Moves.removal(List.of(volume));
-    if (home != null && home.left().containsKey(target.id())) {
-      return "volume %s on %s has what the slot wrote before it started elsewhere without that data, and may be the only copy; to go back to it, run %s"
-          .formatted(volume, node, noCopyCommand());
+    if (home != null
+        && home.superseded(target.id(), volume)
+        && slot.tasks().stream().anyMatch(TaskRecord::reachable)) {
+      return "%s has a volume %s already, which a checked move has superseded; remove it with `%s`"
+          .formatted(node, volume, Moves.removal(node, List.of(volume)));
     }
-    return home != null && home.hasOldCopyOn(target)
-        ? "%s has a volume %s already, which is an old or unfinished copy; remove it there with `%s`"
-            .formatted(node, volume, removal)
-        : "%s has a volume %s already; if it is an old copy, remove it there with `%s`; %s"
-            .formatted(node, volume, removal, noCopy());
+    return "%s has a volume %s already, which may be the only copy of its data, and a move overwrites nothing; see `meshctl volume ls`; to start the slot with that volume instead of its present one, run %s"
+        .formatted(node, volume, noCopyCommand());
   }
 
   static boolean isUnfinished(TaskRecord task) {

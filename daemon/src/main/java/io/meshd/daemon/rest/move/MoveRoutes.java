@@ -25,15 +25,19 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's part of a move. A client begins it, waits until the task has ended, and then has it
  * finished, which copies the volumes. Only the state remembers a move, so each call can be repeated
- * on any later leader.
+ * on any later leader. A copy that fails cancels the move, so the task starts where it was.
  */
 public record MoveRoutes(ClusterAccess cluster, Ids ids) {
   /** Removing a large copy takes time, and a forwarded call must respond within 30 seconds. */
   private static final Duration DISCARD_LIMIT = Duration.ofSeconds(20);
+
+  private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(8);
 
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
@@ -53,6 +57,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     NodeRecord target = MovedSlot.target(slot.state(), request.node());
     MoveChecks checks = new MoveChecks(slot, target);
     SlotMove move = slot.move();
+    String warning = null;
     if (move != null) {
       boolean same = move.to().equals(target.id()) && move.phase() != SlotMove.Phase.CANCELLED;
       if (move.phase() == SlotMove.Phase.COPYING && !(same && copy)) {
@@ -68,13 +73,17 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     } else {
       checks.requireMovable(Instant.parse(cluster.now()));
       move = newMove(slot, target, copy ? checks.volumes(checks.source()) : List.of());
+      MoveReadiness readiness = new MoveReadiness(cluster.nodes(), checks);
       if (copy) {
         checkVolumes(checks, move);
+        warning = readiness.requireForCopy(move.volumes());
+      } else {
+        readiness.requireForStart();
       }
       ClusterAccess.propose(
           proposer, new Command.BeginMove(cluster.now(), slot.service().id(), slot.number(), move));
     }
-    exchange.respond(200, slot.describe(move, null));
+    exchange.respond(200, slot.describe(move, warning));
   }
 
   private SlotMove newMove(MovedSlot slot, NodeRecord target, List<String> volumes) {
@@ -117,10 +126,11 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
   }
 
   private VolumeCalls.Request request(SlotMove move) {
-    return new VolumeCalls.Request(move.id(), move.volumes(), cluster.control().state().version());
+    return new VolumeCalls.Request(
+        move.id(), move.volumes(), cluster.control().state().version(), true);
   }
 
-  /** Responds with {@link Moves.Report}s. The copy ends if the client disconnects. */
+  /** Responds with {@link Moves.Report}s. The copy fails if the client disconnects. */
   private void finish(Exchange exchange, Proposer proposer)
       throws IOException, InterruptedException {
     MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
@@ -143,7 +153,20 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       } catch (ApiException e) {
         last = Moves.Report.failed(e.text());
       }
-      ReportLines.write(out, last);
+      ReportLines.write(
+          out, last.step() == Moves.Step.DONE ? last : giveUp(proposer, slot, move, last));
+    }
+  }
+
+  /** Cancels the move whose copy has failed, and adds any warning to the report. */
+  private Moves.Report giveUp(Proposer proposer, MovedSlot slot, SlotMove move, Moves.Report failed)
+      throws InterruptedException {
+    try {
+      String warning = undo(proposer, slot, move);
+      return warning == null ? failed : Moves.Report.failed(failed.error() + "; " + warning);
+    } catch (ApiException _) {
+      // The move has ended, or there is another leader. The client finds out which by cancelling.
+      return failed;
     }
   }
 
@@ -184,27 +207,56 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     }
   }
 
-  /** Discards the copy only when no other call can finish the move any more. */
+  /** With the ID of a move that has ended, responds with the node where the slot is now. */
   private void cancel(Exchange exchange, Proposer proposer) throws InterruptedException {
     MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
+    String id = exchange.query("move");
+    SlotMove last = slot.move();
+    if (id != null && (last == null || last.phase() != SlotMove.Phase.COPYING)) {
+      String node = last != null && last.phase() == SlotMove.Phase.DONE ? last.to() : slot.homeId();
+      SlotMove ended = new SlotMove(id, node, node, List.of(), SlotMove.Phase.DONE, cluster.now());
+      exchange.respond(200, slot.describe(ended, null));
+      return;
+    }
     SlotMove move = unfinished(slot);
+    if (id != null && !id.equals(move.id())) {
+      throw new ApiException(409, slot.name() + " has another move now");
+    }
+    String warning = undo(proposer, slot, move);
+    exchange.respond(200, slot.describe(move.in(SlotMove.Phase.CANCELLED), warning));
+  }
+
+  /**
+   * Cancels a move, and returns a warning if copies remain. It discards them only when no other
+   * call can finish the move any more, and while the source has the originals.
+   */
+  private @Nullable String undo(Proposer proposer, MovedSlot slot, SlotMove move)
+      throws InterruptedException {
     end(proposer, slot, move, true);
-    NodeRecord target = slot.state().nodes().get(move.to());
-    List<String> left = move.volumes();
-    String why = "it is not ready";
+    NodeRecord source = proposer.state().nodes().get(move.from());
+    NodeRecord target = proposer.state().nodes().get(move.to());
+    String why = "meshd removes no volume of a plugin";
     try {
-      if (target != null && target.responds()) {
-        left = List.of(ask(VolumeCalls.DISCARD, target, move, DISCARD_LIMIT, String[].class));
-        why = "meshd removes no volume of a plugin";
+      if (target == null || !target.responds()) {
+        why = "it is not ready";
+      } else if (source == null || !source.responds() || !hasOriginals(source, move)) {
+        why = slot.hostname(move.from()) + " cannot confirm that it has the original";
+      } else if (ask(VolumeCalls.DISCARD, target, move, DISCARD_LIMIT, String[].class).length
+          == 0) {
+        return null;
       }
     } catch (IOException e) {
       why = e.getMessage();
     }
-    String warning =
-        "a partial copy may remain on %s (%s); remove it there with `%s`"
-            .formatted(slot.hostname(move.to()), why, Moves.removal(left));
-    exchange.respond(
-        200, slot.describe(move.in(SlotMove.Phase.CANCELLED), left.isEmpty() ? null : warning));
+    return "a copy, perhaps a partial one, may remain on %s (%s); see `meshctl volume ls`"
+        .formatted(slot.hostname(move.to()), why);
+  }
+
+  private boolean hasOriginals(NodeRecord source, SlotMove move)
+      throws IOException, InterruptedException {
+    return Stream.of(
+            ask(VolumeCalls.INSPECT, source, move, CONFIRM_LIMIT, VolumeCalls.Found[].class))
+        .allMatch(VolumeCalls.Found::exists);
   }
 
   private static SlotMove unfinished(MovedSlot slot) {

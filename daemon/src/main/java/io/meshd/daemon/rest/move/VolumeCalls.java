@@ -3,6 +3,7 @@ package io.meshd.daemon.rest.move;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.RegistryAuth;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -11,20 +12,31 @@ import org.jspecify.annotations.Nullable;
 final class VolumeCalls {
   private VolumeCalls() {}
 
+  /** From the leader to both nodes, before the move begins: their {@link Readiness}. */
+  static final NodeCall<Needs> CHECK =
+      NodeCall.of(Access.MANAGERS, "volumes/check", CommandFormat.VOLUME_CALLS)
+          .withJson(Needs.class);
+
   /** From the leader: a {@link Found} for each volume. */
   static final NodeCall<Request> INSPECT = call(Access.MANAGERS, "volumes");
 
   /** From the leader to the target: lines of {@link io.meshd.api.Moves.Report}. */
   static final NodeCall<Request> RECEIVE = call(Access.MANAGERS, "volumes/receive");
 
-  /** From the target to the source: one volume's {@link VolumeDefinition}, then its archive. */
+  /**
+   * From the target to the source: one volume's {@link VolumeDefinition}, then its {@link
+   * ArchiveStream}.
+   */
   static final NodeCall<Request> SEND = call(Access.NODES, "volumes/send");
 
   /** From the leader to the target of a cancelled move: the names of the copies that remain. */
   static final NodeCall<Request> DISCARD = call(Access.MANAGERS, "volumes/discard");
 
-  /** {@code version}: of a state that has the move, for which a node waits. */
-  record Request(String moveId, List<String> volumes, long version) {
+  /**
+   * @param version of a state that has the move, for which a node waits
+   * @param chunked whether the caller knows the {@link ArchiveStream}; 0.9 does not
+   */
+  record Request(String moveId, List<String> volumes, long version, boolean chunked) {
     Request {
       Objects.requireNonNull(moveId, "moveId");
       volumes = List.copyOf(volumes);
@@ -37,6 +49,37 @@ final class VolumeCalls {
    */
   record Found(
       String name, boolean exists, boolean copyable, @Nullable String moveId, List<String> users) {}
+
+  /**
+   * @param image to pull, with that login
+   * @param binds the paths that must exist
+   * @param volumes those to measure
+   * @param copies whether the node must be able to run tar
+   */
+  record Needs(
+      @Nullable String image,
+      @Nullable RegistryAuth login,
+      List<String> binds,
+      List<String> volumes,
+      boolean copies) {
+    Needs {
+      binds = List.copyOf(binds);
+      volumes = List.copyOf(volumes);
+    }
+  }
+
+  /**
+   * After a problem, and while the node is pulling, the other fields mean nothing.
+   *
+   * @param usedBytes of the volumes; null if unknown
+   * @param remap the first user and group of the Engine's userns-remap; null without one
+   */
+  record Readiness(
+      @Nullable String problem,
+      boolean pulling,
+      @Nullable Long usedBytes,
+      long spareBytes,
+      @Nullable String remap) {}
 
   private static NodeCall<Request> call(Access callers, String name) {
     return NodeCall.of(callers, name, CommandFormat.HELD_SLOTS).withJson(Request.class);

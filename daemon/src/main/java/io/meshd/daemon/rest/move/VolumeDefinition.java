@@ -30,6 +30,10 @@ record VolumeDefinition(JsonNode json) {
         : SourceKind.ofVolume(json.path("Driver").asText(), strings("Options"));
   }
 
+  String directory() {
+    return json.path("Mountpoint").asText();
+  }
+
   @Nullable String moveId() {
     return strings("Labels").get(MOVE_LABEL);
   }

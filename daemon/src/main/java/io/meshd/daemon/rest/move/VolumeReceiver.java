@@ -5,14 +5,15 @@ import com.google.common.collect.MapMaker;
 import io.meshd.api.Moves;
 import io.meshd.api.SourceKind;
 import io.meshd.api.http.UnixHttp;
-import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.daemon.host.disk.DiskThreads;
 import io.meshd.daemon.state.SlotMove;
-import io.meshd.daemon.tasks.engine.CheckedArchive;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.engine.TarContainer;
 import io.meshd.daemon.tasks.engine.VolumeArchive;
+import java.io.EOFException;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,16 +21,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes and checks the copies on the target of a move.
  *
  * <p>Calls for one volume take turns. A copy that has passed its check is not written again, only
- * compared, because the leader may be about to start the task on it. Only volumes with the move's
- * label are ever removed, and none of a plugin: its storage may be the source's after all.
+ * compared with the source's checksum, because the leader may be about to start the task on it. A
+ * copy that fails is removed immediately, which frees the disk. Only volumes with the move's label
+ * are ever removed, and none of a plugin: its storage may be the source's after all.
  */
 final class VolumeReceiver {
   private static final Duration REMOVAL_LIMIT = Duration.ofMinutes(30);
@@ -41,13 +44,17 @@ final class VolumeReceiver {
   }
 
   private final Engine engine;
+  private final Path runDir;
   private final Map<String, ReentrantLock> turns = new MapMaker().weakValues().makeMap();
 
-  /** The ID of the move whose copy has passed its check, by volume. */
-  private final Map<String, String> checked = new ConcurrentHashMap<>();
+  /** The copies that have passed their check, by volume. */
+  private final Map<String, Checked> checked = new ConcurrentHashMap<>();
 
-  VolumeReceiver(Engine engine) {
+  private record Checked(String moveId, String sum) {}
+
+  VolumeReceiver(Engine engine, Path runDir) {
     this.engine = engine;
+    this.runDir = runDir;
   }
 
   /** The last report says whether all volumes are there. An interrupt aborts the copy. */
@@ -62,10 +69,11 @@ final class VolumeReceiver {
           turn.unlock();
         }
       } catch (IOException | InterruptedException | RuntimeException e) {
-        progress.accept(
-            Moves.Report.failed(
-                "cannot copy volume %s: %s"
-                    .formatted(volume, Objects.requireNonNullElse(e.getMessage(), e.toString()))));
+        String why =
+            e instanceof EOFException
+                ? "the source has closed the connection"
+                : Objects.requireNonNullElse(e.getMessage(), e.toString());
+        progress.accept(Moves.Report.failed("cannot copy volume %s: %s".formatted(volume, why)));
         return;
       }
     }
@@ -74,71 +82,61 @@ final class VolumeReceiver {
 
   private void copy(String moveId, String volume, Source source, Consumer<Moves.Report> progress)
       throws IOException, InterruptedException {
-    LongConsumer copied = n -> progress.accept(new Moves.Report(Moves.Step.COPYING, volume, n, ""));
-    LongConsumer read = n -> progress.accept(new Moves.Report(Moves.Step.CHECKING, volume, n, ""));
-    copied.accept(0);
+    progress.accept(new Moves.Report(Moves.Step.COPYING, volume, 0, ""));
     try (UnixHttp.Answer sent = source.open(volume)) {
       VolumeDefinition wanted = new VolumeDefinition(ReportLines.read(sent.body(), JsonNode.class));
       // Options of the local driver could name any directory of this node.
       if (!wanted.kind().isNamedVolume()) {
         throw new IOException("it is a directory or a mount of the source");
       }
-      boolean complete =
-          moveId.equals(checked.get(volume)) && VolumeDefinition.find(engine, volume) != null;
-      if (!complete) {
-        var _ = remove(moveId, volume);
+      Checked earlier = checked.get(volume);
+      if (earlier != null
+          && earlier.moveId().equals(moveId)
+          && VolumeDefinition.find(engine, volume) != null) {
+        ArchiveStream.readArchive(sent.body(), (_, _) -> {});
+        requireEqual(ArchiveStream.readSum(sent.body()), earlier.sum());
+        return;
       }
+      var _ = remove(moveId, volume);
       VolumeDefinition created = wanted.create(engine, volume, moveId);
       if (!moveId.equals(created.moveId())) {
         throw new IOException("the target has another volume of that name");
       }
-      try (VolumeArchive archive = VolumeArchive.open(engine, volume, false)) {
-        CheckedArchive tar = new CheckedArchive(sent.body(), copied);
-        if (!complete) {
-          requireEmpty(archive, volume);
-          archive.write(tar);
-        }
-        CheckedArchive.Sum expected = tar.finish();
-        CheckedArchive.Sum found = flushAndSum(archive, created, read);
-        if (!found.equals(expected)) {
-          checked.remove(volume);
-          throw new IOException("the copy differs: " + found + " instead of " + expected);
-        }
-        checked.put(volume, moveId);
-      }
+      checked.put(volume, new Checked(moveId, unpack(sent.body(), volume, created, progress)));
     }
   }
 
-  private static void requireEmpty(VolumeArchive archive, String volume) throws IOException {
-    try (CheckedArchive tar = new CheckedArchive(archive.read(), _ -> {})) {
-      if (!tar.isEmpty()) {
-        throw new IOException(
-            "the target's plugin has data for it. If that is a partial copy, run `docker volume rm %s` there; if the nodes share this storage, cancel the move and use --no-copy"
-                .formatted(volume));
-      }
-    }
-  }
-
-  /** The Engine flushes nothing, and a database would not expect to lose old files in a crash. */
-  private static CheckedArchive.Sum flushAndSum(
-      VolumeArchive archive, VolumeDefinition volume, LongConsumer progress)
+  /** Returns the checksum on which both nodes agree. */
+  private String unpack(
+      InputStream in, String volume, VolumeDefinition created, Consumer<Moves.Report> progress)
       throws IOException, InterruptedException {
-    String directory = volume.json().path("Mountpoint").asText();
-    String sync = ToolRun.find("sync");
-    Process flush =
-        new ProcessBuilder(
-                volume.kind() == SourceKind.VOLUME && Files.isDirectory(Path.of(directory))
-                    ? List.of(sync, "-f", directory)
-                    : List.of(sync))
-            .start();
-    try (CheckedArchive tar = new CheckedArchive(archive.read(), progress)) {
-      CheckedArchive.Sum sum = tar.finish();
-      if (flush.waitFor() != 0) {
-        throw new IOException("the target cannot write the copy to its disk");
-      }
-      return sum;
-    } finally {
-      flush.destroy();
+    boolean local = created.kind() == SourceKind.VOLUME;
+    AtomicLong bytes = new AtomicLong();
+    try (VolumeArchive archive = new VolumeArchive(engine, local ? volume : "")) {
+      archive.open(volume, true, runDir);
+      ArchiveStream.readArchive(
+          in,
+          (chunk, length) -> {
+            if (local
+                && DiskThreads.call(() -> NodeReadiness.spareBytes(created.directory())) < 0) {
+              throw new IOException("the target's disk is almost full");
+            }
+            archive.write(chunk, length);
+            progress.accept(
+                new Moves.Report(Moves.Step.COPYING, volume, bytes.addAndGet(length), ""));
+          });
+      archive.endArchive();
+      progress.accept(new Moves.Report(Moves.Step.CHECKING, volume, bytes.get(), ""));
+      String expected = ArchiveStream.readSum(in);
+      requireEqual(expected, archive.sum(Duration.ofDays(365)));
+      archive.keep();
+      return expected;
+    }
+  }
+
+  private static void requireEqual(String expected, @Nullable String found) throws IOException {
+    if (!expected.equals(found)) {
+      throw new IOException("the copy differs from the original in its files, owners or modes");
     }
   }
 
@@ -162,8 +160,8 @@ final class VolumeReceiver {
 
   /** Returns whether the move's copy remains, as a plugin's does. */
   private boolean remove(String moveId, String volume) throws IOException {
-    checked.remove(volume, moveId);
-    VolumeArchive.removeLeftovers(engine);
+    checked.computeIfPresent(volume, (_, copy) -> copy.moveId().equals(moveId) ? null : copy);
+    TarContainer.removeLeftovers(engine);
     VolumeDefinition present = VolumeDefinition.find(engine, volume);
     if (present == null || !moveId.equals(present.moveId())) {
       return false;

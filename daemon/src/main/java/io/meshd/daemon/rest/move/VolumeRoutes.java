@@ -16,10 +16,12 @@ import io.meshd.daemon.rest.container.TaskRelay;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.TarContainer;
 import io.meshd.daemon.tasks.engine.VolumeArchive;
+import io.meshd.daemon.tasks.runtime.ImageStore;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,15 +47,25 @@ public final class VolumeRoutes {
   private final WhileActive<TaskRelay.Parts> parts;
   private final Engine engine;
   private final VolumeReceiver receiver;
+  private final NodeReadiness readiness;
+  private final Path runDir;
 
-  public VolumeRoutes(ClusterAccess cluster, WhileActive<TaskRelay.Parts> parts, Engine engine) {
+  public VolumeRoutes(
+      ClusterAccess cluster,
+      WhileActive<TaskRelay.Parts> parts,
+      Engine engine,
+      WhileActive<ImageStore> images,
+      Path runDir) {
     this.cluster = cluster;
     this.parts = parts;
     this.engine = engine;
-    receiver = new VolumeReceiver(engine);
+    this.runDir = runDir;
+    receiver = new VolumeReceiver(engine, runDir);
+    readiness = new NodeReadiness(engine, images);
   }
 
   public void addTo(Routes routes) {
+    VolumeCalls.CHECK.serve(routes, (call, needs) -> call.respond(200, readiness.check(needs)));
     VolumeCalls.INSPECT.serve(routes, (call, asked) -> call.respond(200, inspect(asked)));
     VolumeCalls.SEND.serve(routes, this::send);
     VolumeCalls.RECEIVE.serve(routes, this::receive);
@@ -61,6 +73,7 @@ public final class VolumeRoutes {
   }
 
   private List<VolumeCalls.Found> inspect(VolumeCalls.Request asked) throws IOException {
+    requireChunked(asked);
     List<VolumeCalls.Found> all = new ArrayList<>();
     for (String name : asked.volumes()) {
       VolumeDefinition volume = VolumeDefinition.find(engine, name);
@@ -73,13 +86,22 @@ public final class VolumeRoutes {
               volume != null,
               volume != null && volume.kind().isNamedVolume(),
               volume == null ? null : volume.moveId(),
-              users.valueStream().map(one -> NodeContainer.of(one, false).name()).toList()));
+              users
+                  .valueStream()
+                  .map(one -> NodeContainer.of(one, false).name())
+                  .filter(user -> !TarContainer.isOne(user))
+                  .toList()));
     }
     return all;
   }
 
-  // Virtual threads are not preempted, and heartbeats need the few carriers too.
-  @SuppressWarnings("ThreadPriorityCheck")
+  /** A leader of 0.9 thus refuses a move before it stops the task. */
+  private static void requireChunked(VolumeCalls.Request asked) {
+    if (!asked.chunked()) {
+      throw new ApiException(409, "upgrade meshd on the managers and on both nodes of the move");
+    }
+  }
+
   private void send(Exchange exchange, VolumeCalls.Request asked)
       throws IOException, InterruptedException {
     String caller = cluster.requestingNode(exchange);
@@ -89,18 +111,11 @@ public final class VolumeRoutes {
     if (volume == null || !volume.kind().isNamedVolume()) {
       throw new ApiException(409, "volume " + name + " was removed or replaced");
     }
-    OutputStream out;
-    try (VolumeArchive archive = VolumeArchive.open(engine, name, true);
-        InputStream tar = archive.read()) {
-      out = exchange.stream(200, "application/octet-stream");
+    try (VolumeArchive archive = new VolumeArchive(engine, "");
+        OutputStream out = exchange.stream(200, "application/octet-stream")) {
       ReportLines.write(out, volume.json());
-      byte[] chunk = new byte[64 << 10];
-      for (int count; (count = tar.readNBytes(chunk, 0, chunk.length)) > 0; Thread.yield()) {
-        out.write(chunk, 0, count);
-      }
+      ArchiveStream.send(archive, name, runDir, out);
     }
-    // Not after a failure, which must break the response off.
-    out.close();
   }
 
   /** Copies on another thread, which is interrupted when the caller or the move is gone. */
@@ -132,7 +147,8 @@ public final class VolumeRoutes {
 
   private UnixHttp.Answer fetch(SlotMove move, String volume, long version) throws IOException {
     NodeRecord source = source(move);
-    VolumeCalls.Request request = new VolumeCalls.Request(move.id(), List.of(volume), version);
+    VolumeCalls.Request request =
+        new VolumeCalls.Request(move.id(), List.of(volume), version, true);
     UnixHttp.Answer answer =
         new UnixHttp(parts.require().nodes().dialer(source, SILENCE), "meshd")
             .send(
@@ -186,6 +202,7 @@ public final class VolumeRoutes {
       AuditLog.refused(cluster.requester(exchange), change(verb, asked), version(), why);
       throw new ApiException(current ? 403 : 409, why);
     }
+    requireChunked(asked);
     audit(exchange, verb, asked);
     return move;
   }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NoEngineException;
-import io.meshd.daemon.tasks.engine.VolumeArchive;
+import io.meshd.daemon.tasks.engine.TarContainer;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -105,7 +105,7 @@ final class OrphanContainers implements AutoCloseable {
         errors.attempt(() -> containers.names.release(container));
       }
     }
-    errors.attempt(() -> VolumeArchive.removeLeftovers(engine));
+    errors.attempt(() -> TarContainer.removeLeftovers(engine));
   }
 
   /**

@@ -2,14 +2,11 @@ package io.meshd.daemon.tasks.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
-import io.meshd.api.http.HttpAnswer;
 import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -205,33 +202,6 @@ public final class Engine {
   /** Requests a stream without a time limit; closing the answer ends it. */
   public EngineAnswer stream(String pathAndQuery) throws IOException {
     return call("GET", null, pathAndQuery, null, Map.of(), null);
-  }
-
-  /**
-   * Sends a tar archive of any length, without a time limit. An interrupt ends the call.
-   *
-   * @throws ApiException with the Engine's own words
-   */
-  void upload(String method, String pathAndQuery, InputStream tar) throws IOException {
-    RequestHead head =
-        new RequestHead(method, version().path(null, pathAndQuery))
-            .header("Host", "docker")
-            .header("Connection", "close")
-            .header("Content-Type", "application/x-tar")
-            .header("Transfer-Encoding", "chunked");
-    try (EngineSocket connection = connect()) {
-      head.send(connection.out(), StandardCharsets.ISO_8859_1, null);
-      byte[] chunk = new byte[64 << 10];
-      int count;
-      do {
-        count = tar.readNBytes(chunk, 0, chunk.length);
-      } while (connection.sendChunk(chunk, count) && count > 0);
-      HttpAnswer answer = HttpAnswer.read(new BufferedInputStream(connection.in()), false);
-      if (answer.status() != 200) {
-        new EngineAnswer(answer.status(), answer.headers(), answer.body()).json();
-      }
-      answer.body().transferTo(OutputStream.nullOutputStream());
-    }
   }
 
   /**

@@ -7,11 +7,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,28 +88,6 @@ final class EngineSocket implements AutoCloseable {
 
   OutputStream out() {
     return Channels.newOutputStream(channel);
-  }
-
-  /**
-   * Sends a chunk of a request's body (RFC 9112 section 7.1); an empty one ends it.
-   *
-   * @return false if the Engine has stopped reading, for a reason that its response has
-   */
-  boolean sendChunk(byte[] bytes, int length) {
-    ByteBuffer end = StandardCharsets.US_ASCII.encode("\r\n");
-    ByteBuffer[] parts = {
-      StandardCharsets.US_ASCII.encode(Integer.toHexString(length) + "\r\n"),
-      ByteBuffer.wrap(bytes, 0, length),
-      end
-    };
-    try {
-      while (end.hasRemaining()) {
-        channel.write(parts);
-      }
-      return true;
-    } catch (IOException _) {
-      return false;
-    }
   }
 
   /**
