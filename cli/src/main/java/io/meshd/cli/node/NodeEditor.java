@@ -1,16 +1,16 @@
 package io.meshd.cli.node;
 
-import java.util.stream.Stream;
-import io.meshd.cli.http.ApiFailure;
-import io.meshd.cli.command.Session;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.cli.command.Session;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.http.VersionedChange;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Changes nodes: reads the spec, and sends it back with the version that was read. */
 final class NodeEditor {
@@ -39,7 +39,8 @@ final class NodeEditor {
       return false;
     }
     String id = ApiClient.encode(node.path("ID").asText(name));
-    if (Stream.of("Role", "Labels").anyMatch(field -> !spec.path(field).equals(before.path(field)))) {
+    if (Stream.of("Role", "Labels")
+        .anyMatch(field -> !spec.path(field).equals(before.path(field)))) {
       warnOfWaits(session, id, spec);
     }
     long version = node.path("Version").path("Index").asLong();

@@ -134,7 +134,9 @@ public final class StackDeploy extends CliCommand {
                 profiles,
                 resolveImage,
                 withRegistryAuth,
-                convert, acceptData, prune));
+                convert,
+                acceptData,
+                prune));
     long begun = session().clock().nanoTime();
     DeployPlan plan = dryRun ? checked : checked.withImages(timeout);
     return carryOut(plan, new DeployedSpecs(api(), argument(0)), begun);

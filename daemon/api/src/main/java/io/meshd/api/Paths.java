@@ -70,7 +70,9 @@ public final class Paths {
   /** A query parameter of a service's creation: the node whose data its slots are to start with. */
   public static final String DATA_ON = "data-on";
 
-  /** Takes a node's new spec, and responds with a sentence for each held slot that it would stop. */
+  /**
+   * Takes a node's new spec, and responds with a sentence for each held slot that it would stop.
+   */
   public static final String EXCLUDED_SLOTS = MESH + "/nodes/{id}/excluded-slots";
 
   /** Followed by a verb for a task of any node. */

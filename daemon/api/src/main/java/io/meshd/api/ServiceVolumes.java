@@ -30,7 +30,8 @@ public record ServiceVolumes(
 
   /** Says that only files hold the service. */
   public String fileHold(String service) {
-    return "%s is held on %s only because it may write to the %s".formatted(service, holders(), text());
+    return "%s is held on %s only because it may write to the %s"
+        .formatted(service, holders(), text());
   }
 
   /** A slot with data of its own, and the hostname and the ID of the node that has it. */

@@ -31,7 +31,7 @@ final class CurrentRole implements AutoCloseable {
   private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
   private final Peers peers;
-  
+
   private final ClusterClient nodes;
   private final NodeClient reader;
   private final PeriodicCheck leaderCheck;
@@ -58,7 +58,7 @@ final class CurrentRole implements AutoCloseable {
       throws IOException, InterruptedException {
     this.context = context;
     this.peers = peers;
-    
+
     role = factory.open(context);
     nodes = ClusterClient.ofNodes(role.credentials());
     nodes.useRoundTrips(peers.roundTrips()::to);
@@ -87,7 +87,6 @@ final class CurrentRole implements AutoCloseable {
     if (to instanceof ManagerRole manager) {
       manager.duties().setLivenessSource(this::livenessOf, this::answers);
       manager.duties().setKeyHolderSource(this::keyHoldingOf);
-      
     }
     to.useRoundTrips(peers.roundTrips()::to);
     to.subscribe(opened);

@@ -191,8 +191,7 @@ public final class Node implements AutoCloseable {
       // 2. The role, after :2377, which a manager's Raft log needs.
       NodeContext context = roleChanges.begin(identity);
       roles.listen(identity, context.credentials());
-      CurrentRole role =
-          opened.add(new CurrentRole(context, factory, traffic.peers()));
+      CurrentRole role = opened.add(new CurrentRole(context, factory, traffic.peers()));
 
       // 3. The tasks, with those that an earlier daemon left running.
       NodeTasks tasks = opened.add(NodeTasks.of(config, traffic, api.mountedSockets(), role));

@@ -1,21 +1,16 @@
 package io.meshd.daemon.node;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.meshd.api.Containers;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeCall;
-import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.host.disk.TimedFileCalls;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.container.SourceContents;
 import io.meshd.daemon.tasks.container.SourceContents.Source;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +43,6 @@ final class SourceCheckCall {
   void addTo(Routes routes) {
     nodes.addTo(routes);
   }
-
-  
 
   /** The result for the first source without data. */
   private Result check(Source @Nullable [] sources) {

@@ -1,9 +1,6 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.cluster.orchestrate.VolumeGroups;
 import com.google.common.collect.Sets;
-import java.time.Instant;
-import java.util.Set;
 import io.meshd.api.Availability;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
@@ -14,6 +11,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.orchestrate.VolumeGroups;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
@@ -29,10 +27,12 @@ import io.meshd.daemon.state.check.StateGrowth;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.state.machine.StateMachine;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -90,7 +90,9 @@ final class DryRunRoutes {
     ClusterState after = machine.state();
     Map<String, String> nodes =
         VolumeGroups.place(
-            after, Sets.difference(after.services().keySet(), existing), Instant.parse(cluster.now()));
+            after,
+            Sets.difference(after.services().keySet(), existing),
+            Instant.parse(cluster.now()));
     for (int i = 0; i < answers.size(); i++) {
       answers.set(i, answers.get(i).on(nodes.get(request.calls().get(i).id())));
     }
@@ -121,7 +123,8 @@ final class DryRunRoutes {
         },
         path.equals(DryRuns.UPDATE_SERVICE)
             ? SpecDifference.of(call.body().path("Name").asText(), before, trial.state())
-            : TrialPayloads.change(call, before, trial.state()), null);
+            : TrialPayloads.change(call, before, trial.state()),
+        null);
   }
 
   /** The state of a new cluster of this node, which has a Docker Engine. */

@@ -129,7 +129,8 @@ public record VolumeHome(
     NodeRecord node = node(state);
     return node == null
         ? this
-        : new VolumeHome(node.id(), left, releasedTask, mounts, node.hostname(), copies, own, superseded);
+        : new VolumeHome(
+            node.id(), left, releasedTask, mounts, node.hostname(), copies, own, superseded);
   }
 
   /** Without what managers of that {@link CommandFormat} do not know. */
@@ -162,7 +163,8 @@ public record VolumeHome(
     recent.put(nodeId, Times.format(now));
     recent.remove(id);
     VolumeHome moved = movedTo(id, nodes);
-    return new VolumeHome(id, Map.copyOf(recent), null, mounts, moved.hostname, moved.copies, own, null);
+    return new VolumeHome(
+        id, Map.copyOf(recent), null, mounts, moved.hostname, moved.copies, own, null);
   }
 
   /** After that move. Until it is done, its target has at most a partial copy. */

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.TaskState;
-import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
@@ -69,8 +68,6 @@ class HeldSlotsTest extends MeshctlOnSimulation {
         .orElseThrow()
         .nodeId();
   }
-
-  
 
   private void beginMove(String service, String to, String... volumes) {
     ServiceRecord record = machine.service(service);
@@ -451,7 +448,6 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     beginMove("db", "n3", "rows");
     endMove(true);
     assertEquals(HOME, spread("db"));
-    
   }
 
   @Test

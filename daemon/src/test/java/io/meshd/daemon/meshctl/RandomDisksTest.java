@@ -3,7 +3,6 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.api.Containers;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.ClusterState;
@@ -95,7 +94,7 @@ class RandomDisksTest extends MeshctlOnSimulation {
     HOSTS.forEach(host -> ids.put(host, host.replace("host", "n")));
     machine.machine().subscribe(this::observe);
     simulation.scripts = this::script;
-    
+
     command("swarm update --task-history-limit " + (1 + random.nextInt(3)));
     KINDS.forEach(kind -> create(kind, kind.name));
     pass(30);
@@ -373,8 +372,6 @@ class RandomDisksTest extends MeshctlOnSimulation {
   private TaskScript script(TaskRecord task) {
     return TaskScript.parse(task.jobIteration() == null ? kindOf(task).script : "run=1s");
   }
-
-  
 
   /** Each task of a service writes to its node's disk as soon as it runs. Jobs only check it. */
   private void observe(ClusterState state) {

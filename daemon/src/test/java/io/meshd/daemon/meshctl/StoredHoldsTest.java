@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.state.VolumeHome;
-import io.meshd.daemon.state.ServiceRecord;
-import java.util.Objects;
-import java.util.Map;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -124,7 +124,7 @@ class StoredHoldsTest extends MeshctlOnSimulation {
 
   @Test
   void recordOfThePreviousReleaseCarriesOver() {
-    
+
     givenOnHost2("db", VOLUME, "");
     change("--replicas 0");
     ServiceRecord db = machine.service("db");

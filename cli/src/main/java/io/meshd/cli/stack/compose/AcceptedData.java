@@ -1,6 +1,5 @@
 package io.meshd.cli.stack.compose;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Moves;
 import io.meshd.api.Paths;
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Carries out {@code --accept-data} for a service that exists. A new one is created with it. */
 record AcceptedData(Session session, ExistingStack stack) {

@@ -22,6 +22,15 @@ public record ComposeOptions(
     boolean prune) {
   ComposeOptions withServices(List<String> others) {
     return new ComposeOptions(
-        stack, others, files, envFiles, profiles, resolveImage, withRegistryAuth, convert, acceptData, prune);
+        stack,
+        others,
+        files,
+        envFiles,
+        profiles,
+        resolveImage,
+        withRegistryAuth,
+        convert,
+        acceptData,
+        prune);
   }
 }

@@ -308,9 +308,7 @@ public final class ComposePlan implements DeployPlan {
                   ? Paths.SERVICES + "/create"
                   : DryRuns.UPDATE_SERVICE,
               "services." + service.key,
-              service.changesMode()
-                  ? withOldMode(service)
-                  : preview(service, tasks)));
+              service.changesMode() ? withOldMode(service) : preview(service, tasks)));
     }
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);

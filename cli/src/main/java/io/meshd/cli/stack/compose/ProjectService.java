@@ -25,7 +25,16 @@ public final class ProjectService {
     Function<String, ComposeOptions> options =
         stack ->
             new ComposeOptions(
-                stack, List.of(), files, envFiles, List.of(), null, withRegistryAuth, false, false, false);
+                stack,
+                List.of(),
+                files,
+                envFiles,
+                List.of(),
+                null,
+                withRegistryAuth,
+                false,
+                false,
+                false);
     List<ComposeOptions> candidates = stacks(session, name).stream().map(options).toList();
     if (candidates.isEmpty()) {
       throw new Failure("with --compose, name the service as STACK_SERVICE, not as " + name);

@@ -1,6 +1,5 @@
 package io.meshd.cli.stack.compose;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Creates or updates the services of a plan. */
 record ServiceSender(ExistingStack stack, ProjectImages images) {

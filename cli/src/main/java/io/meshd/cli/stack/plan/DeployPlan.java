@@ -1,10 +1,10 @@
 package io.meshd.cli.stack.plan;
 
 import io.meshd.api.Paths;
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A deploy that the manager has checked as a whole, and that has changed nothing yet. The caller

@@ -1,14 +1,14 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.volume.NodePins;
-import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.NodePins;
+import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.SlotSource;
 import java.util.ArrayList;

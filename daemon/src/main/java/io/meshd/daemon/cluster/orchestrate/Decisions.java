@@ -51,7 +51,7 @@ final class Decisions {
   private final RemovedPorts removedPorts;
   private final RecentFailures failures;
   private final ServiceProblems problems;
-  
+
   private final RecordGroups<TaskRecord> tasksByService =
       new RecordGroups<>(task -> List.of(task.serviceId()));
   private final RecordGroups<TaskRecord> tasksByNode =
@@ -200,12 +200,7 @@ final class Decisions {
       Plan plan) {
     if (!FailedSpec.drop(service, plan)) {
       new ServiceTasks(
-              writers,
-              service,
-              picker,
-              plan,
-              starts,
-              startOrder.obstacle(writers.state(), service))
+              writers, service, picker, plan, starts, startOrder.obstacle(writers.state(), service))
           .reconcile(
               tasks.stream().filter(task -> task.desiredState() != TaskState.REMOVE).toList());
     }

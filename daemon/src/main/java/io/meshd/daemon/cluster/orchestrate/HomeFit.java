@@ -1,6 +1,5 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FixedText;
@@ -8,6 +7,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.volume.WaitingSlot;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * data. The update fails instead, as for an image that {@link EarlyPulls} cannot get.
  */
 record HomeFit(
-    VolumeWriters writers, ServiceRecord service, Plan plan, NodePicker picker,
-    VolumeHomes homes) {
+    VolumeWriters writers, ServiceRecord service, Plan plan, NodePicker picker, VolumeHomes homes) {
   /** The same deploy may be about to free the capacity or the port. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 

@@ -103,7 +103,8 @@ public final class OneOffPlacement {
           .findAny()
           .orElseThrow(() -> Refusal.notFound("slot", service.name() + "." + which));
     }
-    List<SlotSource> sources = SlotSource.of(service, used.first(), service.homes().get(used.first()));
+    List<SlotSource> sources =
+        SlotSource.of(service, used.first(), service.homes().get(used.first()));
     if (used.size() > 1
         && sources.stream().anyMatch(SlotSource::hasData)
         && (sources.stream().anyMatch(SlotSource::own) || nodesOf(used).size() > 1)) {

@@ -62,16 +62,12 @@ public final class Orchestrator {
    * @param subscribe registers a listener for every version applied on this node
    */
   public Orchestrator(
-      Proposer proposer,
-      Consumer<StateListener> subscribe,
-      InstantSource clock,
-      Ids ids) {
+      Proposer proposer, Consumer<StateListener> subscribe, InstantSource clock, Ids ids) {
     this.proposer = proposer;
     this.clock = clock;
     TaskStarts starts = new TaskStarts();
     RemovedPorts removedPorts = new RemovedPorts();
-    newDecisions =
-        () -> new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
+    newDecisions = () -> new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
     subscribe.accept(starts);
     subscribe.accept(removedPorts);
     subscribe.accept(this::onState);

@@ -71,7 +71,6 @@ final class ServiceTasks {
       NodePicker picker,
       Plan plan,
       TaskStarts starts,
-      
       StartOrder.@Nullable Obstacle awaitedService) {
     this.state = writers.state();
     this.service = service;

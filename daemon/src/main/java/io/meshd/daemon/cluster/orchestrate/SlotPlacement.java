@@ -29,25 +29,21 @@ final class SlotPlacement {
   private final VolumeWriters writers;
   private final ClusterState state;
   private final ServiceRecord service;
-  
+
   private final NodePicker picker;
   private final VolumeHomes homes;
-  
 
   /** The nodes that can take a new task; found when the first rejected one needs them. */
   private @Nullable List<String> suitable;
 
   SlotPlacement(
-      VolumeWriters writers,
-      ServiceRecord service,
-      NodePicker picker, VolumeHomes homes) {
+      VolumeWriters writers, ServiceRecord service, NodePicker picker, VolumeHomes homes) {
     this.writers = writers;
     this.state = writers.state();
     this.service = service;
-    
+
     this.picker = picker;
     this.homes = homes;
-    
   }
 
   /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set)}. */
@@ -81,7 +77,7 @@ final class SlotPlacement {
       Slot slot, SlotHold hold, ServiceRecord version, Services.TaskSpec task) {
     NodeRecord node = hold.requiredNode(state);
     String detail = null;
-    
+
     if (node != null) {
       NodePicker.Choice there = picker.pick(version, task, node);
       if (!there.nodeId().isEmpty()) {
@@ -91,8 +87,6 @@ final class SlotPlacement {
     }
     return picker.postpone(WaitingSlot.of(writers, service, slot.number, hold, detail).error());
   }
-
-  
 
   /** See {@link VolumeHomes#startsFirst}. */
   boolean startsFirst(Slot slot) {

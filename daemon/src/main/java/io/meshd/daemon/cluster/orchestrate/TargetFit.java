@@ -1,11 +1,11 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import java.util.List;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Gives the scheduler's verdict on the node to which a user wants to move a slot. */

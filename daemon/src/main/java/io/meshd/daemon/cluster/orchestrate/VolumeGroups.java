@@ -52,7 +52,11 @@ public final class VolumeGroups {
   }
 
   private static void place(
-      ClusterState state, Group group, Set<String> created, Instant now, Map<String, String> nodes) {
+      ClusterState state,
+      Group group,
+      Set<String> created,
+      Instant now,
+      Map<String, String> nodes) {
     VolumeWriters writers = new VolumeWriters(state);
     Set<String> withData = new HashSet<>();
     List<ServiceRecord> unplaced = new ArrayList<>();

@@ -1,9 +1,5 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import java.util.TreeSet;
-import java.util.Set;
-import io.meshd.daemon.state.volume.NodePins;
-import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
@@ -17,17 +13,20 @@ import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.NodePins;
+import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.SlotSource;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,8 +63,8 @@ final class VolumeHomes {
   }
 
   /**
-   * The order of removal if slots are {@link #hold held}: those without data of their own, first
-   * of all if they have neither a task nor a volume to return to, then the highest. A restart at that
+   * The order of removal if slots are {@link #hold held}: those without data of their own, first of
+   * all if they have neither a task nor a volume to return to, then the highest. A restart at that
    * moment must not decide whose data stays.
    */
   List<Slot> removalOrder(Collection<Slot> slots) {
@@ -183,7 +182,9 @@ final class VolumeHomes {
             at, service.id(), Map.of(slot.number, home), List.of(move.id()), repins ? true : null));
   }
 
-  /** Adds the sources of the slot's last task there, whose spec may be outdated, and the service's. */
+  /**
+   * Adds the sources of the slot's last task there, whose spec may be outdated, and the service's.
+   */
   private VolumeHome withWrites(Slot slot, VolumeHome home, Map<Long, Slot> slots) {
     if (CommandFormat.agreed(state) < CommandFormat.STORED_HOLDS || home.nodeId().isEmpty()) {
       return home;
@@ -281,7 +282,14 @@ final class VolumeHomes {
     return writers == null || writers.hostname() == null || mounts.isEmpty()
         ? null
         : new VolumeHome(
-            writers.nodeId(), Map.of(), null, mounts, writers.hostname(), writers.copies(), null, null);
+            writers.nodeId(),
+            Map.of(),
+            null,
+            mounts,
+            writers.hostname(),
+            writers.copies(),
+            null,
+            null);
   }
 
   /** The home of a slot whose task runs on another node. */

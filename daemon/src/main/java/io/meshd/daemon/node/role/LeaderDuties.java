@@ -22,7 +22,6 @@ public final class LeaderDuties {
   private final Orchestrator orchestrator;
   private final AuthorityRotation rotation;
   private final TermKeeper terms;
-  
 
   LeaderDuties(ClusterRole role, ReplicatedLog log, StateMachine machine, Proposer proposer) {
     OpenParts parts = role.parts;
@@ -32,8 +31,7 @@ public final class LeaderDuties {
     rotation = parts.add(new AuthorityRotation(role::proposer), AuthorityRotation::start);
     terms = parts.add(new TermKeeper(role::proposer), TermKeeper::start);
     orchestrator =
-        new Orchestrator(
-            proposer, machine::subscribe, InstantSource.system(), Ids.random());
+        new Orchestrator(proposer, machine::subscribe, InstantSource.system(), Ids.random());
     parts.add(orchestrator::stop, _ -> log.onRole(this::onRole));
     machine.subscribe(rotation);
     machine.subscribe(parts.add(new RoleKeeper(log, machine::state), RoleKeeper::start));
@@ -61,8 +59,6 @@ public final class LeaderDuties {
     liveness.useGossip(status);
     liveness.useProber(prober);
   }
-
-  
 
   void useRoundTrips(Function<String, RoundTrip> byNodeId) {
     liveness.useRoundTrips(byNodeId);

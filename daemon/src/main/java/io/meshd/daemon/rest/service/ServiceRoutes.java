@@ -183,7 +183,8 @@ final class ServiceRoutes {
     create(exchange, proposer, null);
   }
 
-  private void create(Exchange exchange, Proposer proposer, @Nullable Map<Long, VolumeHome> imported)
+  private void create(
+      Exchange exchange, Proposer proposer, @Nullable Map<Long, VolumeHome> imported)
       throws InterruptedException {
     RequestFields fields = new RequestFields();
     Services.ServiceSpec spec =

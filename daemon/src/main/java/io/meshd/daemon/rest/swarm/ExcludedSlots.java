@@ -1,9 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
-import io.meshd.daemon.state.volume.SlotSource;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
-import io.meshd.api.ServiceVolumes;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
@@ -17,6 +15,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.volume.LocalVolumes;
 import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.SlotSource;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,7 +56,11 @@ record ExcludedSlots(ClusterAccess cluster) {
         lines.add(
             "%s.%d will stop and wait, because its %s is on %s, which no longer meets its constraint `%s`; undo this change, or move the slot with `meshctl service move`"
                 .formatted(
-                    service.name(), slot, SlotSource.describe(sources, service, slot, node), node.hostname(), constraint));
+                    service.name(),
+                    slot,
+                    SlotSource.describe(sources, service, slot, node),
+                    node.hostname(),
+                    constraint));
       }
     }
     return lines;

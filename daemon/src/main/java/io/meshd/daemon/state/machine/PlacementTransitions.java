@@ -1,23 +1,24 @@
 package io.meshd.daemon.state.machine;
 
-import java.util.Objects;
-import io.meshd.daemon.state.volume.RemovedVolumes;
-import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.Constraint;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ImagePull;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.RemovedVolumes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Applies the commands that record where a service's volumes and images are. They leave its version
- * as it is unless they change its spec, so that a client's concurrent update is not out of sequence.
+ * as it is unless they change its spec, so that a client's concurrent update is not out of
+ * sequence.
  */
 final class PlacementTransitions {
   private PlacementTransitions() {}
@@ -59,7 +60,8 @@ final class PlacementTransitions {
   static String forgetVolumes(Draft draft, Command.ForgetVolumes command) {
     NodeRecord node = draft.nodes.get(command.nodeId());
     if (node != null) {
-      draft.nodes = draft.nodes.plus(node.id(), RemovedVolumes.without(node, command.volumeNames()));
+      draft.nodes =
+          draft.nodes.plus(node.id(), RemovedVolumes.without(node, command.volumeNames()));
     }
     return "";
   }

@@ -1,14 +1,8 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.daemon.state.VolumeHome;
-import io.meshd.daemon.state.TaskRecord;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.Map;
-import java.util.Set;
-import io.meshd.api.SourceKind;
 import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.SocketPaths;
 import io.meshd.daemon.state.ClusterState;
@@ -16,11 +10,17 @@ import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,9 @@ public final class LocalVolumes {
             .anyMatch(
                 mount ->
                     SlotSource.isStorage(mount)
-                        && (hasOwnData || !SocketPaths.isBind(mount) || SlotSource.isOwn(service, mount)));
+                        && (hasOwnData
+                            || !SocketPaths.isBind(mount)
+                            || SlotSource.isOwn(service, mount)));
   }
 
   /** The local sources in which any slot has data. They may be templates. */
@@ -54,7 +56,8 @@ public final class LocalVolumes {
             ? SlotSource.of(service, 1, null).stream()
             : new TreeMap<>(service.homes())
                 .entrySet().stream()
-                    .flatMap(home -> SlotSource.of(service, home.getKey(), home.getValue()).stream());
+                    .flatMap(
+                        home -> SlotSource.of(service, home.getKey(), home.getValue()).stream());
     return all.filter(SlotSource::hasData);
   }
 
@@ -63,7 +66,9 @@ public final class LocalVolumes {
     return ServiceSpecs.job(service.spec()) ? 0 : 1;
   }
 
-  /** The slots with a home that the service keeps at its number of replicas, or starts with next. */
+  /**
+   * The slots with a home that the service keeps at its number of replicas, or starts with next.
+   */
   public static List<Long> slotsInUse(ClusterState state, ServiceRecord service) {
     if (service.homes().size() <= 1) {
       return List.copyOf(service.homes().keySet());
@@ -130,7 +135,8 @@ public final class LocalVolumes {
         && service.homes().entrySet().stream()
             .flatMap(
                 home ->
-                    SlotHold.ownSources(state, service.with(previous), home.getKey(), home.getValue())
+                    SlotHold.ownSources(
+                        state, service.with(previous), home.getKey(), home.getValue())
                         .stream())
             .findAny()
             .isPresent();

@@ -6,7 +6,9 @@ import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 
-/** Decides whether a move may rewrite the constraints that {@link Constraint#namesNode name a node}. */
+/**
+ * Decides whether a move may rewrite the constraints that {@link Constraint#namesNode name a node}.
+ */
 public final class NodePins {
   private NodePins() {}
 

@@ -1,12 +1,9 @@
 package io.meshd.daemon.state.volume;
 
-import java.util.Objects;
-import java.util.List;
-import io.meshd.daemon.state.template.TaskTemplates;
-import io.meshd.api.Services;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
+import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -14,8 +11,11 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
+import io.meshd.daemon.state.template.TaskTemplates;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,8 @@ public record OwnSources(ServiceRecord service, long slot) {
       }
     }
     if (own.size() > MAX_SOURCES) {
-      Services.ServiceSpec spec = Objects.requireNonNullElse(service.previousSpec(), service.spec());
+      Services.ServiceSpec spec =
+          Objects.requireNonNullElse(service.previousSpec(), service.spec());
       OwnSources previous = new OwnSources(service.with(spec), slot);
       own.keySet().removeIf(source -> !isMounted(source) && !previous.isMounted(source));
     }

@@ -1,6 +1,5 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.api.Services;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
@@ -8,6 +7,7 @@ import com.google.common.hash.Hashing;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
+import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.SocketPaths;
@@ -104,7 +104,8 @@ public final class RemovedVolumes {
   public static boolean isRemembered(ClusterState state, String nodeId, String volume) {
     NodeRecord node = state.nodes().get(nodeId);
     String key = volumeKey(volume);
-    return node != null && of(node).stream().anyMatch(one -> one.key.equals(key) && one.isOn(nodeId));
+    return node != null
+        && of(node).stream().anyMatch(one -> one.key.equals(key) && one.isOn(nodeId));
   }
 
   /**
@@ -147,7 +148,9 @@ public final class RemovedVolumes {
                     null,
                     null,
                     entry.hostname,
-                    copies.isEmpty() ? null : copies, null, null))
+                    copies.isEmpty() ? null : copies,
+                    null,
+                    null))
         .toList();
   }
 
@@ -193,7 +196,8 @@ public final class RemovedVolumes {
                         (mount, home) -> {
                           NodeRecord node = nodes.get(home.nodeId());
                           String name =
-                              String.valueOf(TaskTemplates.fill(mount, service, slot, node).source());
+                              String.valueOf(
+                                  TaskTemplates.fill(mount, service, slot, node).source());
                           bySlot.put(slotKey(service, slot, mount), home);
                           if (byVolumeToo && isWrittenVolume(mount, home)) {
                             byVolume.put(volumeKey(name), home);

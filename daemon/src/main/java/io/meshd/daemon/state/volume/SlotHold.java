@@ -1,6 +1,5 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.api.ServiceVolumes;
 import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
@@ -26,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Whether a slot may leave the node with its data. The scheduler, updates, rebalancing, doctor and
  * the metrics all go by {@link #of}.
  *
- * <p>A slot is <b>held</b> if it mounts a local source that it has written to as its own, or follows
- * a volume that another service writes. It runs where that data is, or waits, until a person says otherwise.
- * Replicas that share a volume, and readers, stay through updates and crashes, but leave a node
- * that is drained, excluded or lost.
+ * <p>A slot is <b>held</b> if it mounts a local source that it has written to as its own, or
+ * follows a volume that another service writes. It runs where that data is, or waits, until a
+ * person says otherwise. Replicas that share a volume, and readers, stay through updates and
+ * crashes, but leave a node that is drained, excluded or lost.
  *
  * @param homes where the data is: one node, none if the slot has no data, or several to choose from
  * @param sources those that hold the slot
@@ -131,7 +130,8 @@ public record SlotHold(
   /** The sources by which a slot with that record is held; empty if it is not. */
   public static List<SlotSource> ownSources(
       ClusterState state, ServiceRecord service, long slot, VolumeHome home) {
-    return own(state, home, SlotSource.of(service, slot, home), hasEarlierRules(state, home, List.of()));
+    return own(
+        state, home, SlotSource.of(service, slot, home), hasEarlierRules(state, home, List.of()));
   }
 
   private static List<SlotSource> own(
@@ -312,7 +312,11 @@ public record SlotHold(
           RELEASED,
           GIVEN_UP,
           NOT_IN_CLUSTER,
-          EXCLUDED, LEFT_BEHIND, SEVERAL_HOMES, WRITER_FIRST, MOVING ->
+          EXCLUDED,
+          LEFT_BEHIND,
+          SEVERAL_HOMES,
+          WRITER_FIRST,
+          MOVING ->
           null;
     };
   }

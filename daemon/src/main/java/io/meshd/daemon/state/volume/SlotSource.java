@@ -1,9 +1,9 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.api.ServiceVolumes;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
+import io.meshd.api.ServiceVolumes;
 import io.meshd.api.SourceKind;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.api.settings.SocketPaths;
@@ -95,8 +95,7 @@ public record SlotSource(
 
   /** Whether no other replica of the service has the same source. */
   public static boolean isOwn(ServiceRecord service, Containers.Mount mount) {
-    return ServiceSpecs.replicas(service.spec()) <= 1
-        || hasSlotInName(mount);
+    return ServiceSpecs.replicas(service.spec()) <= 1 || hasSlotInName(mount);
   }
 
   static boolean hasSlotInName(Containers.Mount mount) {

@@ -202,8 +202,6 @@ public final class VolumeWriters {
         .toList();
   }
 
-  
-
   private boolean hasOldCopy(ServiceRecord service, String volume, NodeRecord node) {
     return removed().hasOldCopy(volume, node)
         || homes(others(service, volume).toList()).stream().anyMatch(one -> one.hasOldCopyOn(node));
@@ -272,7 +270,9 @@ public final class VolumeWriters {
       ListMultimap<String, User> all, ServiceRecord service, long slot, @Nullable VolumeHome home) {
     NodeRecord node = home == null ? null : home.node(state);
     for (SlotSource source :
-        LocalVolumes.areTracked(service) ? SlotSource.of(service, slot, home) : List.<SlotSource>of()) {
+        LocalVolumes.areTracked(service)
+            ? SlotSource.of(service, slot, home)
+            : List.<SlotSource>of()) {
       if (source.kind().isNamedVolume() && (home == null || source.wasMounted(home))) {
         all.put(source.nameOn(service, slot, node), new User(service, home, source.hasData()));
       }

@@ -1,10 +1,9 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.daemon.state.Constraint;
-import io.meshd.api.ServiceVolumes;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
@@ -181,7 +180,8 @@ public record WaitingSlot(
           "let the constraints allow %s again%s%s"
               .formatted(node, home != null && home.up() ? orWith : "", orWithout);
       case LEFT_BEHIND -> howToReturn(state, name, hold);
-      case SEVERAL_HOMES -> "run "
+      case SEVERAL_HOMES ->
+          "run "
               + noCopy.formatted("NODE")
               + " with the one that has the right data"
               + (ownsData ? ", or " + with : "");

@@ -69,8 +69,7 @@ class FaultIsolationTest {
 
   private void start() {
     orchestrator =
-        new Orchestrator(
-            proposer, machine::subscribe, InstantSource.system(), Ids.random());
+        new Orchestrator(proposer, machine::subscribe, InstantSource.system(), Ids.random());
     orchestrator.start();
   }
 

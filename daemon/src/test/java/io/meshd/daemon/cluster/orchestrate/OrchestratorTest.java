@@ -57,10 +57,7 @@ class OrchestratorTest {
 
   private final Orchestrator orchestrator =
       new Orchestrator(
-          proposer,
-          cluster.machine()::subscribe,
-          InstantSource.system(),
-          Ids.random());
+          proposer, cluster.machine()::subscribe, InstantSource.system(), Ids.random());
 
   /** Long enough that only a hang reaches it, even on a busy machine. */
   private static ConditionFactory await() {

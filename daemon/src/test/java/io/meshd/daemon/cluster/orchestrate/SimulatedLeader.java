@@ -15,8 +15,7 @@ public final class SimulatedLeader {
   private final Decisions decisions;
 
   public SimulatedLeader(Ids ids) {
-    decisions =
-        new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
+    decisions = new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
   }
 
   /** Takes every version of the state. */

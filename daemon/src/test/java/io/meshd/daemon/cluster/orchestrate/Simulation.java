@@ -55,8 +55,6 @@ public final class Simulation {
   /** A pull of an image by a node's ID: it takes the script's {@code start}, or is rejected. */
   public BiFunction<String, String, TaskScript> pulls = (_, _) -> TaskScript.parse("");
 
-  
-
   /** Whether the state machine may refuse the leader's commands without failing the test. */
   public boolean allowsRefusals;
 
@@ -92,8 +90,7 @@ public final class Simulation {
     this.cluster = cluster;
     ids = () -> taskIds.apply(next++);
     scriptedNodes = new ScriptedNodes(cluster, latency);
-    orchestrator =
-        new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids);
+    orchestrator = new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids);
     problems = orchestrator.problems;
     leader = decisions();
     cluster.machine().subscribe(starts);
@@ -127,8 +124,7 @@ public final class Simulation {
   }
 
   private Decisions decisions() {
-    return new Decisions(
-        ids, starts, removedPorts, failures, problems);
+    return new Decisions(ids, starts, removedPorts, failures, problems);
   }
 
   public String at() {
