@@ -21,11 +21,19 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Move a replica to another node, with its volumes")
 public final class ServiceMove extends CliCommand {
+  @Option(
+      names = "--all",
+      description = "Also move the slots that share a volume or a path with it (with --no-copy)")
+  boolean all;
+
   @Option(
       names = "--cancel",
       description = "Cancel an unfinished move, and start the task where it was")
@@ -58,6 +66,9 @@ public final class ServiceMove extends CliCommand {
           cancel
               ? "--cancel takes neither a node nor --no-copy"
               : "name the node: meshctl service move SERVICE[.SLOT] NODE");
+    }
+    if (all && !noCopy) {
+      throw UsageFailure.plain("--all needs --no-copy");
     }
     Progress progress = Progress.of(session(), quiet);
     if (cancel) {
@@ -108,16 +119,26 @@ public final class ServiceMove extends CliCommand {
     try {
       if (!detach) {
         watch.awaitTask(move.toId(), quiet);
+        for (Moves.Move other : Objects.requireNonNullElse(move.others(), List.<Moves.Move>of())) {
+          new SlotWatch(session(), other, progress).awaitTask(other.toId(), quiet);
+        }
       }
     } catch (Failure e) {
-      throw new Failure(e.text() + "\n" + result(move, false) + wayBack(move));
+      throw new Failure(e.text() + "\n" + result(move, false) + wayBack(move) + notes(move));
     }
-    out().println(result(move, watch.hasSeenTaskRun()));
+    out().println(result(move, watch.hasSeenTaskRun()) + notes(move));
+  }
+
+  private static String notes(Moves.Move move) {
+    return Stream.ofNullable(move.notes())
+        .flatMap(List::stream)
+        .map(note -> "\n" + PlainText.line(note) + ".")
+        .collect(Collectors.joining());
   }
 
   /** Repeats the request while the target pulls the image, during which nothing stops. */
   private Moves.Move begin(Progress progress) {
-    Moves.Request request = new Moves.Request(argument(1), noCopy);
+    Moves.Request request = new Moves.Request(argument(1), noCopy, all ? true : null);
     while (true) {
       try {
         return api().post(path(argument(0), "move"), request, Moves.Move.class);

@@ -12,10 +12,15 @@ public final class Moves {
 
   private Moves() {}
 
-  /** {@code node}: the target's hostname or ID. */
+  /**
+   * @param node the target's hostname or ID
+   * @param all whether a move without a copy takes along the slots that share a source
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Request(
       @JsonProperty("Node") @Nullable String node,
-      @JsonProperty("NoCopy") @Nullable Boolean noCopy) {}
+      @JsonProperty("NoCopy") @Nullable Boolean noCopy,
+      @JsonProperty("All") @Nullable Boolean all) {}
 
   /**
    * A move that has begun, or was cancelled.
@@ -24,6 +29,8 @@ public final class Moves {
    * @param fromId empty if the slot had no data; {@code from} and {@code to} are hostnames
    * @param volumes those to copy; empty if nothing is left to do
    * @param warning what could not be checked, or what a cancelled move has left behind
+   * @param notes what the user needs to know once the move is done
+   * @param others the moves that {@link Request#all} has begun beside this one
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Move(
@@ -36,7 +43,9 @@ public final class Moves {
       @JsonProperty("ToID") String toId,
       @JsonProperty("To") String to,
       @JsonProperty("Volumes") List<String> volumes,
-      @JsonProperty("Warning") @Nullable String warning) {}
+      @JsonProperty("Warning") @Nullable String warning,
+      @JsonProperty("Notes") @Nullable List<String> notes,
+      @JsonProperty("Others") @Nullable List<Move> others) {}
 
   /** What a copy is doing. The last two end it. */
   public enum Step {

@@ -217,7 +217,7 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     givenOnHost2("db", VOLUME, "");
     meshctl("node rm --force host2");
     change("--constraint-add node.hostname==host1");
-    assertEquals(WAITS, spread("db"));
+    assertTrue(error("db").contains("waiting for node host2"), error("db"));
   }
 
   @ParameterizedTest
@@ -248,6 +248,36 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     meshctl("service rollback db");
     assertEquals(List.of(after), constraints("db"));
     assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void moveSaysWhichLineToChangeAndKeepsAConstraintThatAnotherSlotNeeds() {
+    givenOnHost2("db", "--mount src=db{{.Task.Slot}},dst=/d --constraint node.hostname==host2", "");
+    run("service move --no-copy db host3")
+        .assertPrints("`node.hostname==host3`", "in place of `node.hostname==host2`");
+    assertEquals("0/0/1", spread("db"));
+
+    change("--replicas 2");
+    run("service move --no-copy db.1 host1").assertFails("--constraint-rm 'node.hostname==host3'");
+  }
+
+  @Test
+  void moveWithoutACopyNamesTheSlotsThatShareASourceAndTakesThemOnlyWithAll() {
+    givenOnHost2("db", VOLUME, "");
+    givenService("exporter", VOLUME + " --mount src=cache,dst=/cache", "");
+    givenService("cleaner", "--mount src=cache,dst=/cache", "");
+    givenOnHost2("other", "--mount src=other,dst=/rows", "");
+    givenService("sidecar", "--mount src=other,dst=/rows", "");
+    loseNode(2);
+    pass(5);
+
+    run("service move --no-copy sidecar host1").assertPrints("were not moved: other.1");
+    assertTrue(error("other").contains("waiting for node host2"), error("other"));
+
+    run("service move --no-copy --all db host3").assertPrints("exporter.1, cleaner.1");
+    for (String service : List.of("db", "exporter", "cleaner")) {
+      assertTrue(spread(service).endsWith("/1"), service);
+    }
   }
 
   @Test

@@ -32,7 +32,7 @@ record AcceptedData(Session session, ExistingStack stack) {
               .api()
               .post(
                   Paths.SLOT.replace("{id}", name + "." + slot) + "move",
-                  new Moves.Request(nodeId, true),
+                  new Moves.Request(nodeId, true, null),
                   Moves.Move.class);
     }
     if (!session

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 /**
  * Takes the idle slots of other services along when a held slot changes its node, if they use
  * nothing there but its volumes, and those that its move has copied. A backup job would otherwise
- * go on reading the old copy. A slot that has written to them comes along only with a copy, or when
- * the cluster's volume wait is over.
+ * go on reading the old copy. A move without a copy takes nobody along. A slot that has written to
+ * those volumes comes along only with a copy, or when the cluster's volume wait is over.
  */
 final class Companions {
   private Companions() {}
@@ -47,11 +47,11 @@ final class Companions {
             .collect(Collectors.toSet());
     NodeRecord to = next.node(state);
     // A job only uses the volumes of others, so its choice of a node says nothing about their data.
-    boolean leads = service.jobStatus() == null || !copied.isEmpty();
+    boolean leads = !copied.isEmpty() || (service.jobStatus() == null && move == null);
     if (volumes.isEmpty() || to == null || !leads) {
       return List.of();
     }
-    boolean waitIsOver = move == null && (from == null || !from.up() || !from.runsContainers());
+    boolean waitIsOver = from == null || !from.up() || !from.runsContainers();
     List<Command> commands = new ArrayList<>();
     for (ServiceRecord other : new TreeMap<>(state.services()).values()) {
       new TreeMap<>(other.homes())

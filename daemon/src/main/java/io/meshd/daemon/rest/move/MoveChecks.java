@@ -16,6 +16,7 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.template.TaskTemplates;
+import io.meshd.daemon.state.volume.NodePins;
 import io.meshd.daemon.state.volume.SlotSource;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
@@ -62,19 +63,43 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
           "%1$s is %2$s; first run `meshctl node update --availability active %1$s`"
               .formatted(target.hostname(), target.drained() ? "drained" : "paused"));
     }
-    for (String constraint : Constraint.of(slot.service().spec().taskTemplate())) {
+    ServiceRecord moved = afterMove();
+    for (String constraint : Constraint.of(moved.spec().taskTemplate())) {
       if (!Constraint.allMatch(List.of(constraint), target)) {
         throw refusal(
-            "that node does not meet the constraint `%s`; change the service or the node first"
-                .formatted(constraint));
+            "that node does not meet the constraint `%1$s`; either change the node so that it does, or run `meshctl service update --constraint-rm '%1$s' %2$s`, repeat the move, and then add a constraint that fits"
+                .formatted(constraint, moved.name()));
       }
     }
-    String obstacle = TargetFit.obstacle(state, slot.service(), slot.number(), target, now);
+    String obstacle = TargetFit.obstacle(state, moved, slot.number(), target, now);
     if (obstacle != null) {
       throw refusal(
           "the scheduler rejects that node: %s; change the service or the node first"
               .formatted(obstacle));
     }
+  }
+
+  /** The service with the constraints that it has once the move is done. */
+  private ServiceRecord afterMove() {
+    ServiceRecord service = slot.service();
+    return NodePins.canRewrite(slot.state(), service, slot.number(), target.id())
+        ? service.with(Constraint.pinnedTo(service.spec(), target))
+        : service;
+  }
+
+  /** A sentence for each line of the user's file that the move makes outdated. */
+  List<String> rewrittenConstraints() {
+    List<String> after = Constraint.of(afterMove().spec().taskTemplate());
+    Map<String, String> labels = slot.service().spec().labels();
+    String project = labels == null ? null : labels.get(ComposeLabels.NODE);
+    return Constraint.of(slot.service().spec().taskTemplate()).stream()
+        .filter(before -> !after.contains(before))
+        .filter(before -> project == null || !before.equals(ComposeLabels.tieTo(project)))
+        .map(
+            before ->
+                "%s now has the constraint `%s`. If a file defines that service, write this in place of `%s`, or the next deploy is refused"
+                    .formatted(slot.service().name(), Constraint.pinnedTo(before, target), before))
+        .toList();
   }
 
   /** The node with the slot's data, if both nodes can copy. */
@@ -122,7 +147,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         throw refusal("volume %s would be named %s there; %s".formatted(name, there, byHand()));
       } else if (one.kind().isNamedVolume()) {
         names.add(name);
-      } else if (one.writable()) {
+      } else if (one.hasData()) {
         throw directory(name, source);
       }
     }
@@ -288,7 +313,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
 
   private ApiException directory(String name, NodeRecord source) {
     return refusal(
-        "%s is a directory or a mount of %s, which meshd does not copy; %s"
+        "%s is a directory, a file or a mount of %s, which meshd does not copy; %s"
             .formatted(name, source.hostname(), byHand()));
   }
 

@@ -22,6 +22,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -72,18 +73,59 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       move = newMove(slot, target, List.of());
     } else {
       checks.requireMovable(Instant.parse(cluster.now()));
-      move = newMove(slot, target, copy ? checks.volumes(checks.source()) : List.of());
-      MoveReadiness readiness = new MoveReadiness(cluster.nodes(), checks);
-      if (copy) {
-        checkVolumes(checks, move);
-        warning = readiness.requireForCopy(move.volumes());
-      } else {
-        readiness.requireForStart();
+      if (!copy) {
+        exchange.respond(
+            200, beginWithoutCopy(proposer, checks, Boolean.TRUE.equals(request.all())));
+        return;
       }
-      ClusterAccess.propose(
-          proposer, new Command.BeginMove(cluster.now(), slot.service().id(), slot.number(), move));
+      move = newMove(slot, target, checks.volumes(checks.source()));
+      checkVolumes(checks, move);
+      warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
+      propose(proposer, slot, move);
     }
-    exchange.respond(200, slot.describe(move, warning));
+    exchange.respond(200, slot.describe(move, warning, checks.rewrittenConstraints(), List.of()));
+  }
+
+  /** Checks all slots that are to move before it moves any. */
+  private Moves.Move beginWithoutCopy(Proposer proposer, MoveChecks checks, boolean all)
+      throws InterruptedException {
+    NodeRecord target = checks.target();
+    SharingSlots sharing = new SharingSlots(checks.slot(), target);
+    List<MovedSlot> sharers = sharing.find();
+    List<MoveChecks> moving = new ArrayList<>(List.of(checks));
+    for (MovedSlot other : all ? sharers : List.<MovedSlot>of()) {
+      MoveChecks its = new MoveChecks(other, target);
+      if (other.move() != null) {
+        throw its.refusal("it has another move; finish or cancel that first");
+      }
+      its.requireMovable(Instant.parse(cluster.now()));
+      moving.add(its);
+    }
+    List<String> notes = new ArrayList<>();
+    for (MoveChecks one : moving) {
+      new MoveReadiness(cluster.nodes(), one).requireForStart();
+      notes.addAll(one.rewrittenConstraints());
+    }
+    if (!sharers.isEmpty()) {
+      notes.add(sharing.describe(sharers, all));
+    }
+    List<Moves.Move> others = new ArrayList<>();
+    for (MoveChecks one : moving.subList(1, moving.size())) {
+      others.add(one.slot().describe(accept(proposer, one), null));
+    }
+    return checks.slot().describe(accept(proposer, checks), null, notes, others);
+  }
+
+  /** Lets the slot start with whatever the target has. */
+  private SlotMove accept(Proposer proposer, MoveChecks checks) throws InterruptedException {
+    SlotMove move = newMove(checks.slot(), checks.target(), List.of());
+    propose(proposer, checks.slot(), move);
+    return move;
+  }
+
+  private void propose(Proposer proposer, MovedSlot slot, SlotMove move) {
+    ClusterAccess.propose(
+        proposer, new Command.BeginMove(cluster.now(), slot.service().id(), slot.number(), move));
   }
 
   private SlotMove newMove(MovedSlot slot, NodeRecord target, List<String> volumes) {

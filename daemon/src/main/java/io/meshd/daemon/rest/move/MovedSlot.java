@@ -118,6 +118,11 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
 
   /** What the client gets. */
   Moves.Move describe(SlotMove move, @Nullable String warning) {
+    return describe(move, warning, List.of(), List.of());
+  }
+
+  Moves.Move describe(
+      SlotMove move, @Nullable String warning, List<String> notes, List<Moves.Move> others) {
     return new Moves.Move(
         move.id(),
         service.id(),
@@ -128,6 +133,8 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
         move.to(),
         hostname(move.to()),
         move.phase() == SlotMove.Phase.COPYING ? move.volumes() : List.of(),
-        warning);
+        warning,
+        notes.isEmpty() ? null : notes,
+        others.isEmpty() ? null : others);
   }
 }
