@@ -32,6 +32,8 @@ final class DeployedSpecs {
   /** The stack's services before the deploy, by name. */
   private final Map<String, Services.Service> before;
 
+  private boolean expectsMoves;
+
   /** Reads the stack as it is before the deploy. */
   DeployedSpecs(ApiClient api, String stack) {
     this.api = api;
@@ -40,6 +42,11 @@ final class DeployedSpecs {
     before =
         api.list(Paths.SERVICES, label, Services.Service[].class).stream()
             .collect(Collectors.toMap(one -> one.spec().name(), one -> one));
+  }
+
+  /** Expects the deploy itself to move services, which rewrites their constraints. */
+  void expectMoves() {
+    expectsMoves = true;
   }
 
   /** Reads a service that has just been sent. */
@@ -104,9 +111,12 @@ final class DeployedSpecs {
         && (replicas(now) < replicas(sent) || !essence(sent).equals(essence(now)));
   }
 
-  private static JsonNode essence(Services.ServiceSpec spec) {
+  private JsonNode essence(Services.ServiceSpec spec) {
     ObjectNode tree = Json.MAPPER.valueToTree(ComposeLabels.withoutStop(spec));
     tree.withObject("/TaskTemplate").remove("ForceUpdate");
+    if (expectsMoves) {
+      tree.withObject("/TaskTemplate").remove("Placement");
+    }
     return tree.remove(List.of("Mode", "UpdateConfig", "RollbackConfig"));
   }
 

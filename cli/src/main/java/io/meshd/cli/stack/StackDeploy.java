@@ -139,7 +139,11 @@ public final class StackDeploy extends CliCommand {
                 prune));
     long begun = session().clock().nanoTime();
     DeployPlan plan = dryRun ? checked : checked.withImages(timeout);
-    return carryOut(plan, new DeployedSpecs(api(), argument(0)), begun);
+    DeployedSpecs deployed = new DeployedSpecs(api(), argument(0));
+    if (acceptData) {
+      deployed.expectMoves();
+    }
+    return carryOut(plan, deployed, begun);
   }
 
   private int deployStackFile() {
