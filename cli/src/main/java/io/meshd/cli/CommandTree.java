@@ -77,6 +77,8 @@ import io.meshd.cli.system.PageShow;
 import io.meshd.cli.system.VersionShow;
 import io.meshd.cli.trace.TraceShow;
 import io.meshd.cli.traffic.FlowsShow;
+import io.meshd.cli.volume.VolumeList;
+import io.meshd.cli.volume.VolumeRemove;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -154,6 +156,8 @@ final class CommandTree {
       case "secret inspect" -> new SecretInspect();
       case "secret ls" -> new SecretList();
       case "secret rm" -> new SecretRemove();
+      case "volume ls" -> new VolumeList();
+      case "volume rm" -> new VolumeRemove();
       case "container ls", "ps" -> new ContainerList();
       case "container exec", "exec" -> new ContainerExec();
       case "port-forward" -> new PortForward();
@@ -196,7 +200,7 @@ final class CommandTree {
   static String alternative(String path, String host) {
     return switch (path) {
       case "logs" -> "\n\nDid you mean 'meshctl service logs'?";
-      case "inspect", "stack config" ->
+      case "inspect", "stack config", "volume create", "volume inspect", "volume prune" ->
           "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
               .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
       default -> nearest(path).map("\n\nDid you mean 'meshctl %s'?"::formatted).orElse("");
@@ -232,6 +236,7 @@ final class CommandTree {
           new Entry("service", "Manage Swarm services"),
           new Entry("stack", "Manage Swarm stacks"),
           new Entry("swarm", "Manage Swarm"),
+          new Entry("volume", "Manage the named volumes of all nodes"),
           new Entry("counters", "Show this node's counters"),
           new Entry("doctor", "Check nodes and connectivity, and suggest fixes"),
           new Entry("events", "Get real time events from the server"),
@@ -258,6 +263,7 @@ final class CommandTree {
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";
           case "plugin" -> "install rm";
+          case "volume" -> "ls rm";
           case "endpoint" -> "attach detach ls";
           default -> "";
         };

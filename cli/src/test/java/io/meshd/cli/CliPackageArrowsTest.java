@@ -37,7 +37,8 @@ final class CliPackageArrowsTest {
             "..cli.plugin..",
             "..cli.system..",
             "..cli.trace..",
-            "..cli.traffic..")
+            "..cli.traffic..",
+            "..cli.volume..")
         .layer("task")
         .definedBy("..cli.task..")
         .layer("registry")

@@ -155,7 +155,7 @@ class PackageArrowsTest {
       raft.transport:     raft security
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network
                           rest.move rest.request rest.service rest.swarm rest.system state state.check
-                          state.format state.machine tasks.engine tasks.plugin tasks.process
+                          state.format state.machine tasks.engine tasks.plugin tasks.process rest.volume
                           tasks.reconcile tasks.runtime
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state state.view tasks.engine tasks.process tasks.runtime
@@ -170,10 +170,12 @@ class PackageArrowsTest {
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           cluster.orchestrate rest.request state state.format state.machine state.template
                           state.view state.volume
-      rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
-                          state.format
+      rest.swarm:         cluster.certs cluster.command cluster.control http rest.request rest.volume
+                          state state.format
       rest.system:        cluster.command cluster.control http rest.container rest.network
                           rest.request rest.service rest.swarm state tasks.engine tasks.process
+      rest.volume:        cluster.command cluster.control http rest.request state state.format
+                          state.template state.volume tasks.engine tasks.reconcile tasks.runtime
       security:           host.disk
       state:              raft
       state.check:        state state.format

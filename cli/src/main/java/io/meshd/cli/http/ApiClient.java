@@ -141,6 +141,11 @@ public final class ApiClient {
     return read(exchange("POST", path, headers, bytes(body)), type);
   }
 
+  /** Returns the response, which is a null node if it is empty. */
+  public JsonNode delete(String path) {
+    return read(exchange("DELETE", path, Map.of(), null), JsonNode.class);
+  }
+
   /** Returns the raw response body. */
   public byte[] getBytes(String path) {
     return exchange("GET", path, Map.of(), null);

@@ -1,8 +1,11 @@
 package io.meshd.cli.node;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.http.ApiClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -20,6 +23,13 @@ public final class NodeRemove extends CliCommand {
 
   @Override
   public int run() {
-    return deleteEach(Paths.NODES, force ? "?force=1" : "");
+    return forEachArgument(
+        name -> {
+          String path = Paths.NODES + "/" + ApiClient.encode(name) + (force ? "?force=1" : "");
+          for (JsonNode warning : api().delete(path).path("Warnings")) {
+            session().err().println("WARNING: " + PlainText.line(warning.asText()));
+          }
+          out().println(name);
+        });
   }
 }

@@ -62,6 +62,9 @@ public final class Paths {
   /** {@code GET} on a manager: {@link Access.Report} of all services, or of {@code ?service=}. */
   public static final String ACCESS = MESH + "/access";
 
+  /** {@code GET} on a manager: {@link ClusterVolumes}; {@code DELETE .../NAME?node=&force=}. */
+  public static final String VOLUMES = MESH + "/volumes";
+
   public static final String REBALANCE = MESH + "/rebalance";
 
   /** Followed by the verb of a {@link Moves move}, or by {@code run}. */

@@ -5,6 +5,7 @@ import io.meshd.daemon.node.role.LeaveWarning;
 import io.meshd.daemon.node.role.LockedRole;
 import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RoleOpener;
+import io.meshd.daemon.rest.volume.HeldServices;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.runtime.HeldSlots;
@@ -42,12 +43,16 @@ final class ClusterExit implements AutoCloseable {
     this.roles = roles;
   }
 
-  /** {@code force}: leave also as a manager. */
+  /** {@code force}: leave also as a manager, or with the data of a service. */
   void leave(boolean force) throws IOException, InterruptedException {
     AddressWait wait = node.waiting();
     if (wait != null) {
       if (wait.identity().manager() && !force) {
         throw new ApiException(503, PENDING);
+      }
+      if (!force) {
+        ClusterState cached = roles.cache(wait.identity()).load();
+        refuse(HeldServices.leaveWarningByTasks(cached, wait.identity().nodeId()));
       }
       leaveUnstarted(wait.identity());
       return;
@@ -57,10 +62,21 @@ final class ClusterExit implements AutoCloseable {
       throw new ApiException(503, LOCKED);
     }
     if (now.role() instanceof ManagerRole manager && !force) {
-      throw new ApiException(503, LeaveWarning.of(manager));
+      String held = node.api().heldServices().leaveWarning();
+      refuse((held.isEmpty() ? "" : held + " ") + LeaveWarning.of(manager));
+    }
+    // The services of a removed node wait already, and its removal has named them.
+    if (!force && !now.role().isExpelled()) {
+      refuse(node.api().heldServices().leaveWarning());
     }
     now.tasks().disconnectContainers(); // only an active node can return their addresses
     leave(now);
+  }
+
+  private static void refuse(String warning) {
+    if (!warning.isEmpty()) {
+      throw new ApiException(503, warning);
+    }
   }
 
   /** Deactivates the node and deletes its files. */

@@ -214,6 +214,7 @@ public final class Node implements AutoCloseable {
               control.watch(),
               api.events(),
               api.incidents(),
+              tasks.startVolumeRemovals(api.cluster()),
               tasks.startPulls(role),
               tasks.neededImages(),
               choices));

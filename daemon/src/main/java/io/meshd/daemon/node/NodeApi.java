@@ -37,6 +37,8 @@ import io.meshd.daemon.rest.container.TaskRelay;
 import io.meshd.daemon.rest.move.VolumeRoutes;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
+import io.meshd.daemon.rest.volume.HeldServices;
+import io.meshd.daemon.rest.volume.VolumeRemovals;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.container.ContainerSocket;
@@ -83,6 +85,7 @@ final class NodeApi implements AutoCloseable {
   private final Incidents incidents = new Incidents();
   private final NodeObserver observer = new NodeObserver();
   private final ControlLoop sampler;
+  private final HeldServices heldServices;
   private final ClusterWatch watch;
   private final OverviewRoutes overview;
   private final MetricsRoutes metrics;
@@ -103,6 +106,7 @@ final class NodeApi implements AutoCloseable {
     this.node = node;
     cluster = new ClusterAccess(swarm, swarm::forward, new OtherNodes(), clock);
     sourceCheck = new SourceCheckCall(cluster, engine);
+    heldServices = new HeldServices(cluster);
     InetSocketAddress apiAddr = config.apiAddr();
     tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
@@ -150,6 +154,8 @@ final class NodeApi implements AutoCloseable {
         .addTo(routes);
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
     new NodeContainerRoutes(cluster, engine).addTo(routes);
+    heldServices.addTo(routes);
+    VolumeRemovals.addTo(routes, cluster);
     WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
     new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
     new PortForwardRoutes(cluster, relayParts).addTo(routes);
@@ -214,6 +220,14 @@ final class NodeApi implements AutoCloseable {
   /** Turns each state into the events of {@code /events}. */
   StateListener events() {
     return events;
+  }
+
+  ClusterAccess cluster() {
+    return cluster;
+  }
+
+  HeldServices heldServices() {
+    return heldServices;
   }
 
   StateListener incidents() {

@@ -1,10 +1,12 @@
 package io.meshd.daemon.node;
 
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.rest.volume.VolumeRemovals;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
@@ -188,6 +190,11 @@ final class NodeTasks implements AutoCloseable {
             result -> role.get().reportPull(result));
     opened.add(pulls).start();
     return pulls;
+  }
+
+  /** The result needs whole states. */
+  StateListener startVolumeRemovals(ClusterAccess cluster) {
+    return opened.add(new VolumeRemovals(cluster, engine)).start();
   }
 
   /** The result needs whole states. */

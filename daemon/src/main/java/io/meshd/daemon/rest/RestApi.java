@@ -25,6 +25,7 @@ import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.EventRoutes;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.rest.system.SystemRoutes;
+import io.meshd.daemon.rest.volume.ClusterVolumeRoutes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.format.StateCodec;
@@ -105,6 +106,7 @@ public record RestApi(
                 Paths.SECRETS + DryRuns.UPDATE,
                 own -> services.updatePayload(own, PayloadKind.SECRET)))
         .addTo(routes);
+    new ClusterVolumeRoutes(cluster, engine).addTo(routes);
     new LogRoutes(cluster, local.logs()).addTo(routes);
 
     LocalContainers containers = new LocalContainers(local.processes(), control, engine);

@@ -77,8 +77,8 @@ public final class LeaderForwarder {
   /** Time until the response begins; longer than a proposal may take. */
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  /** The same for doctor, which takes longer with slow links or many nodes. */
-  private static final Duration DOCTOR_LIMIT = Duration.ofMinutes(10);
+  /** The same for doctor on slow links or many nodes, and for the removal of a large volume. */
+  private static final Duration LONG_LIMIT = Duration.ofMinutes(10);
 
   /** Reads whose response is slow to begin, or may pause for any time. */
   private static final Set<String> SLOW_PATHS =
@@ -181,7 +181,7 @@ public final class LeaderForwarder {
                 target(exchange),
                 headers,
                 exchange.body(),
-                exchange.path().equals(Paths.DOCTOR) ? DOCTOR_LIMIT : LIMIT);
+                takesLong(exchange.path()) ? LONG_LIMIT : LIMIT);
         HttpResponse<InputStream> answer =
             !change && mayPause(exchange.path())
                 ? client.sendDedicated(worthWaiting, request)
@@ -209,6 +209,10 @@ public final class LeaderForwarder {
       }
     }
     return false;
+  }
+
+  private static boolean takesLong(String path) {
+    return path.equals(Paths.DOCTOR) || path.startsWith(Paths.VOLUMES);
   }
 
   private static boolean mayPause(String path) {

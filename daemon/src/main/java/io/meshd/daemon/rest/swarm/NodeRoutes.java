@@ -14,6 +14,7 @@ import io.meshd.daemon.rest.request.Filters;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.SpecVersions;
+import io.meshd.daemon.rest.volume.HeldServices;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
@@ -21,6 +22,7 @@ import io.meshd.daemon.state.format.Command;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 
 /** {@code /nodes}. */
@@ -147,8 +149,10 @@ public final class NodeRoutes {
               + " is a cluster manager and is a member of the raft cluster."
               + " It must be demoted to worker before removal");
     }
+    List<String> warnings =
+        HeldServices.removalWarnings(proposer.state(), node, cluster.clock().instant());
     ClusterAccess.propose(
         proposer, new Command.RemoveNode(cluster.now(), node.id(), exchange.flag("force")));
-    exchange.respond(200, null);
+    exchange.respond(200, warnings.isEmpty() ? null : Map.of("Warnings", warnings));
   }
 }

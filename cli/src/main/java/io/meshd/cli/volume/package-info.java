@@ -1,0 +1,5 @@
+/** {@code meshctl volume ...}. */
+@NullMarked
+package io.meshd.cli.volume;
+
+import org.jspecify.annotations.NullMarked;
