@@ -4,6 +4,7 @@ import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.managers.ReleasedCluster;
@@ -145,7 +146,7 @@ class SourceKindsTest {
 
   @Test
   @Order(4)
-  void movedLabelSendsATaskOnlyToANodeThatHasItsData() {
+  void movedLabelLetsATaskWaitUntilAPersonAcceptsTheOtherNodesData() {
     cluster.sh("n1", "mkdir /var/lib/files");
     meshctl("node update --label-add db=yes n1");
     meshctl(
@@ -156,18 +157,17 @@ class SourceKindsTest {
         """);
     await().untilAsserted(() -> meshctl("exec db touch /rows/one"));
 
-    meshctl("node update --label-add db=yes n2");
-    meshctl("node update --label-rm db n1");
-    awaitReason("n2 does not have rows");
-    assertFalse(cluster.engine("n2", "volume", "inspect", "rows").ok());
-
     String rows = createVolume("rows");
     cluster.engine("n2", "volume", "create", "-d", "disk", "logs").orFail();
-    cluster.sh("n2", "touch %s/copy /var/lib/disk/logs/copy".formatted(rows));
-    cluster.sh("n2", "mkdir -p /var/lib/files/lost+found");
-    awaitReason("/var/lib/files is empty on n2");
+    cluster.sh("n2", "mkdir /var/lib/files");
+    cluster.sh("n2", "touch %s/copy /var/lib/disk/logs/copy /var/lib/files/copy".formatted(rows));
 
-    cluster.sh("n2", "touch /var/lib/files/copy");
+    meshctl("node update --label-add db=yes n2");
+    String warning = cluster.meshctl("n1", "node", "update", "--label-rm", "db", "n1").err();
+    assertTrue(warning.contains("db.1 will stop and wait"), warning);
+    awaitReason("the constraints exclude it");
+
+    meshctl("service move --no-copy -d db n2");
     await().untilAsserted(() -> meshctl("exec db test -e /rows/copy"));
   }
 
