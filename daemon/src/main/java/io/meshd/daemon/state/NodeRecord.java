@@ -70,6 +70,13 @@ public record NodeRecord(
     DISCONNECTED
   }
 
+  /** This node with another spec, to ask what that would change. */
+  public NodeRecord with(Nodes.NodeSpec other) {
+    Edit edit = new Edit();
+    edit.spec = other;
+    return edit.build();
+  }
+
   public String hostname() {
     return description.hostname();
   }

@@ -215,6 +215,13 @@ public record VolumeHome(
     return new VolumeHome(nodeId, left, releasedTask, found, hostname, copies, own, superseded);
   }
 
+  public VolumeHome withoutCopyOn(String id) {
+    Map<String, String> old = oldCopies();
+    old.remove(id);
+    Map<String, String> stored = old.isEmpty() ? null : old;
+    return new VolumeHome(nodeId, left, releasedTask, mounts, hostname, stored, own, superseded);
+  }
+
   public VolumeHome withOwn(Map<String, String> sources) {
     Map<String, String> stored = sources.isEmpty() ? null : sources;
     return new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, stored, superseded);

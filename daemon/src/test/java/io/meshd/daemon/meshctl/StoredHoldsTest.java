@@ -281,6 +281,16 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void renamedDatabaseDoesNotFollowASidecarThatHasLeftWithoutTheData() {
+    givenOnHost2("db", VOLUME, "");
+    givenService("sidecar", VOLUME, "");
+    meshctl("service move --no-copy sidecar host3");
+    meshctl("service rm db");
+    givenService("renamed", VOLUME, "");
+    assertTrue(error("renamed").contains("between the nodes host2, host3"), error("renamed"));
+  }
+
+  @Test
   void removedVolumeEndsTheRecordOfARemovedService() {
     givenOnHost2("db", VOLUME, "");
     meshctl("service rm db");

@@ -2,9 +2,8 @@ package io.meshd.testcluster.docker;
 
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.managers.ReleasedCluster;

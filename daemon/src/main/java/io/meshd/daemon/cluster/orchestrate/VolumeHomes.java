@@ -167,12 +167,24 @@ final class VolumeHomes {
     return Objects.requireNonNullElseGet(slots.get(number), () -> new Slot(number, "", List.of()));
   }
 
+  /** Whether another service stays there with one of the slot's volumes, which so stays current. */
+  private boolean hasOtherWriter(Slot slot, VolumeHome home) {
+    NodeRecord node = home.node(state);
+    return node != null
+        && SlotSource.of(service, slot.number, home).stream()
+            .flatMap(one -> cluster.writersOn(service, one.nameOn(service, slot.number, node), node))
+            .anyMatch(other -> other.jobStatus() == null && other.moves().isEmpty());
+  }
+
   private void settle(Slot slot, SlotMove move, String at) {
     VolumeHome before = Objects.requireNonNullElse(present(slot), VolumeHome.on("", null));
     VolumeHome home =
         new OwnSources(service, slot.number)
             .afterMove(before, move, state)
             .knownTo(CommandFormat.agreed(state));
+    if (move.volumes().isEmpty() && hasOtherWriter(slot, before)) {
+      home = home.withoutCopyOn(before.nodeId());
+    }
     boolean repins =
         move.phase() == SlotMove.Phase.DONE
             && NodePins.canRewrite(state, service, slot.number, move.to());

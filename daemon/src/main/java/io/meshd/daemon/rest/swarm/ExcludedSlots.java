@@ -29,9 +29,7 @@ record ExcludedSlots(ClusterAccess cluster) {
   private static void respond(Exchange exchange, Proposer proposer) {
     ClusterState state = proposer.state();
     NodeRecord node = Lookup.node(state, exchange.param("id"));
-    NodeRecord.Edit edit = node.new Edit();
-    edit.spec = RequestFields.readAndLog(exchange, Nodes.NodeSpec.class);
-    NodeRecord changed = edit.build();
+    NodeRecord changed = node.with(RequestFields.readAndLog(exchange, Nodes.NodeSpec.class));
     List<String> lines = new ArrayList<>();
     for (ServiceRecord service : state.services().values()) {
       Constraint.of(service.spec().taskTemplate()).stream()

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.volume;
 
+import com.google.common.io.Files;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
@@ -47,9 +48,13 @@ public record OwnSources(ServiceRecord service, long slot) {
     if (!mounted.startsWith("/") || !stored.startsWith("/")) {
       return mounted.equals(stored);
     }
-    Path one = Path.of(mounted).normalize();
-    Path other = Path.of(stored).normalize();
+    String one = asDirectory(mounted);
+    String other = asDirectory(stored);
     return one.startsWith(other) || other.startsWith(one);
+  }
+
+  private static String asDirectory(String path) {
+    return Files.simplifyPath(path).replaceFirst("/?$", "/");
   }
 
   private String filled(String source, @Nullable NodeRecord node) {

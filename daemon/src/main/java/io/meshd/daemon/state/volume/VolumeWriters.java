@@ -208,7 +208,7 @@ public final class VolumeWriters {
   }
 
   /** The other services that write to the volume on that node. */
-  Stream<ServiceRecord> writersOn(ServiceRecord service, String volume, NodeRecord node) {
+  public Stream<ServiceRecord> writersOn(ServiceRecord service, String volume, NodeRecord node) {
     return others(service, volume)
         .filter(writer -> writer.home != null && writer.home.nodeId().equals(node.id()))
         .map(User::service);
