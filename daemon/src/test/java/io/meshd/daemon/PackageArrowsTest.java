@@ -156,7 +156,7 @@ class PackageArrowsTest {
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network
                           rest.move rest.request rest.service rest.swarm rest.system state state.check
                           state.format state.machine tasks.engine tasks.plugin tasks.process rest.volume
-                          tasks.reconcile tasks.runtime
+                          tasks.reconcile tasks.runtime cluster.orchestrate
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state state.view tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
@@ -171,7 +171,7 @@ class PackageArrowsTest {
                           cluster.orchestrate rest.request state state.format state.machine state.template
                           state.view state.volume
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request rest.volume
-                          state state.format
+                          state state.format state.volume
       rest.system:        cluster.command cluster.control http rest.container rest.network
                           rest.request rest.service rest.swarm state tasks.engine tasks.process
       rest.volume:        cluster.command cluster.control http rest.request state state.format

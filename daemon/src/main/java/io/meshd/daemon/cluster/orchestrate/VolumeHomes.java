@@ -172,7 +172,8 @@ final class VolumeHomes {
     NodeRecord node = home.node(state);
     return node != null
         && SlotSource.of(service, slot.number, home).stream()
-            .flatMap(one -> cluster.writersOn(service, one.nameOn(service, slot.number, node), node))
+            .flatMap(
+                one -> cluster.writersOn(service, one.nameOn(service, slot.number, node), node))
             .anyMatch(other -> other.jobStatus() == null && other.moves().isEmpty());
   }
 

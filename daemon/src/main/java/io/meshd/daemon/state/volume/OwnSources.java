@@ -13,7 +13,6 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.template.TaskTemplates;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
