@@ -169,7 +169,9 @@ class PackageArrowsTest {
       rest.request:       cluster.command cluster.control http state state.format
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           cluster.orchestrate rest.request state state.format state.machine state.template
-                          state.view state.volume
+                          rest.source state.view state.volume
+      rest.source:        cluster.control http state state.format state.machine state.template
+                          tasks.container
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request rest.volume
                           state state.format state.volume
       rest.system:        cluster.command cluster.control http rest.container rest.network

@@ -2,6 +2,7 @@ package io.meshd.cli.stack;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
@@ -161,15 +162,9 @@ final class DeployUndo {
   }
 
   private static boolean storesData(Services.Service service) {
-    return service.localVolumes() != null
-        || Stream.ofNullable(container(service.spec()).mounts())
-            .flatMap(List::stream)
-            .anyMatch(
-                mount ->
-                    !Boolean.TRUE.equals(mount.readOnly())
-                        && "volume".equals(mount.type())
-                        && mount.source() != null
-                        && !mount.source().isEmpty());
+    return Stream.ofNullable(container(service.spec()).mounts())
+        .flatMap(List::stream)
+        .anyMatch(SourceKind::writesData);
   }
 
   private static boolean hasRun(Tasks.Task task) {

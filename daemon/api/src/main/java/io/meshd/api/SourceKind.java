@@ -1,6 +1,8 @@
 package io.meshd.api;
 
 import io.meshd.api.settings.SocketPaths;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,6 +52,19 @@ public enum SourceKind implements ApiEnum {
           resctrl rpc_pipefs nfsd lxcfs
           """);
 
+  /**
+   * The system's files, which containers often mount without {@code :ro} and never keep data in. A
+   * path that ends with a slash stands for the files directly in that directory.
+   */
+  private static final Set<String> SYSTEM_FILES =
+      words(
+          """
+          /etc/localtime /etc/timezone /etc/hostname /etc/hosts /etc/resolv.conf /etc/machine-id
+          /etc/os-release /etc/passwd /etc/group /etc/ssl/certs/ /usr/bin/ /usr/local/bin/
+          """);
+
+  private static final String TIME_ZONES = "/usr/share/zoneinfo/";
+
   private static Set<String> words(String text) {
     return Set.of(text.strip().split("\\s+", 0));
   }
@@ -73,7 +88,10 @@ public enum SourceKind implements ApiEnum {
     };
   }
 
-  /** The kind by the spec alone. Only the node can tell that such a source is not local. */
+  /**
+   * The kind by the spec alone. Only the node can tell that such a source is a file, or is not
+   * local. Old log entries are replayed with it, so what it calls {@link #NO_DATA} must not change.
+   */
   public static SourceKind of(Containers.Mount mount) {
     String source = Objects.requireNonNullElse(mount.source(), "");
     if (source.isEmpty() || source.contains(".Task.ID") || source.contains(".Task.Name")) {
@@ -86,6 +104,37 @@ public enum SourceKind implements ApiEnum {
       return NO_DATA;
     }
     return ofVolume(driver(mount), options(mount));
+  }
+
+  /**
+   * Whether a task can write lasting data through the mount, locally or on shared storage. It goes
+   * by the spec alone, so a source in doubt counts as data.
+   */
+  public static boolean writesData(Containers.Mount mount) {
+    return !Boolean.TRUE.equals(mount.readOnly())
+        && of(mount) != NO_DATA
+        && !isSystemFile(String.valueOf(mount.source()));
+  }
+
+  /**
+   * The kind of a path of this machine. One that does not exist counts as a directory.
+   *
+   * @param storage the kind that a directory has on the path's file system
+   */
+  public static SourceKind ofPath(Path path, SourceKind storage) {
+    if (!Files.exists(path) || Files.isDirectory(path)) {
+      return storage;
+    }
+    if (!Files.isRegularFile(path) || isSystemFile(path.normalize().toString())) {
+      return NO_DATA;
+    }
+    return storage.isLocal() ? FILE : storage;
+  }
+
+  private static boolean isSystemFile(String path) {
+    return SYSTEM_FILES.contains(path)
+        || SYSTEM_FILES.contains(path.substring(0, path.lastIndexOf('/') + 1))
+        || path.startsWith(TIME_ZONES);
   }
 
   /** The kind of a volume with that driver and those options, if its scope is not global. */

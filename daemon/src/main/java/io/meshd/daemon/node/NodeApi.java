@@ -35,6 +35,8 @@ import io.meshd.daemon.rest.container.NodeContainerRoutes;
 import io.meshd.daemon.rest.container.PortForwardRoutes;
 import io.meshd.daemon.rest.container.TaskRelay;
 import io.meshd.daemon.rest.move.VolumeRoutes;
+import io.meshd.daemon.rest.source.RecordedSources;
+import io.meshd.daemon.rest.source.VanishedSources;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.rest.volume.HeldServices;
@@ -163,6 +165,8 @@ final class NodeApi implements AutoCloseable {
         .addTo(routes);
     new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     sourceCheck.addTo(routes);
+    VanishedSources.addTo(routes, tasks.map(NodeTasks::containers)::require);
+    RecordedSources.addTo(routes, tasks.map(NodeTasks::containers)::require);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
     watch.addTo(routes);

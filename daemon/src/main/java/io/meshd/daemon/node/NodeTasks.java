@@ -237,6 +237,10 @@ final class NodeTasks implements AutoCloseable {
     return processes;
   }
 
+  ContainerSupervisor containers() {
+    return containers;
+  }
+
   /** Process tasks and container tasks. */
   CombinedRuntime all() {
     return tasks;

@@ -239,10 +239,21 @@ class StackReleaseTest extends MeshctlOnSimulation {
   }
 
   @ParameterizedTest
-  @CsvSource({"v2, 'db:2'", "rejected, 'db:1'"})
-  void automaticRollbackLeavesDataThatANewImageHasOpened(String script, String image) {
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          v2       | Replicated | Type: volume, Source: data                  | db:2
+          rejected | Replicated | Type: volume, Source: data                  | db:1
+          v2       | Global     | Type: bind, Source: /srv/db                 | db:2
+          v2       | Global     | Type: bind, Source: /srv/db, ReadOnly: true | db:1
+          v2       | Replicated | Type: bind, Source: /etc/localtime          | db:1
+          """)
+  void automaticRollbackLeavesDataThatANewImageHasOpened(
+      String script, String mode, String mount, String image) {
     String file =
-        "{db: {Script: %s, TaskTemplate: {ContainerSpec: {Image: 'db:%s', Mounts: [{Type: volume, Source: data, Target: /d}]}}}, web: {Script: %s}}";
+        "{db: {Script: %%s, Mode: {%s: {}}, TaskTemplate: {ContainerSpec: {Image: 'db:%%s', Mounts: [{%s, Target: /d}]}}}, web: {Script: %%s}}"
+            .formatted(mode, mount);
     givenStack(file.formatted("v1", 1, "v1"));
 
     deploy(file.formatted(script, 2, "run=2s exit=1"), "--rollback-on-failure")

@@ -8,6 +8,8 @@ import io.meshd.testcluster.harness.Cluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A node that has lost a held slot's volume or directory does not start the slot with a new one.
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.TestInstance;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class VanishedDataTest {
+  private static final String RECORD = "/var/lib/meshd/containers/used-sources";
+
   private final Cluster cluster = Cluster.up(VanishedDataTest.class, "--docker", "--nodes", "2");
 
   @AfterAll
@@ -23,14 +27,17 @@ final class VanishedDataTest {
   }
 
   private void create(String name, String volume) {
+    createWith(name, "src=" + volume, "sh -c 'echo run >>/data/runs; exec sleep 100000'");
+  }
+
+  private void createWith(String name, String mount, String command) {
     cluster.sh(
         "n1",
         """
         meshctl service create -q --name %s --no-resolve-image --init --restart-delay 1s \\
-          --constraint node.hostname==n2 --mount src=%s,dst=/data \\
-          busybox sh -c 'echo run >>/data/runs; exec sleep 100000'
+          --constraint node.hostname==n2 --mount dst=/data,%s busybox %s
         """
-            .formatted(name, volume));
+            .formatted(name, mount, command));
   }
 
   private void awaitSays(String script, int exitCode, String... texts) {
@@ -71,7 +78,7 @@ final class VanishedDataTest {
     restartWorker("mv volumes disk");
 
     String refusal = "the volume rows with the data of db.1 no longer exists";
-    awaitSays("meshctl doctor", 1, refusal, "docker volume create rows");
+    awaitSays("meshctl doctor", 1, refusal, "meshctl service move --no-copy db.1 n2");
     cluster.sh(
         "n1",
         "meshctl service create -d --name backup --no-resolve-image --mode replicated-job --mount src=rows,dst=/data,readonly busybox true");
@@ -93,10 +100,15 @@ final class VanishedDataTest {
 
     cluster.sh("n1", "meshctl service update -d --mount-add src=other,dst=/data fresh");
     awaitRuns("fresh", 1);
-    assertSays(cluster.run("n1", "meshctl", "service", "rollback", "fresh"), 1, "rollback paused");
+    assertSays(
+        cluster.run("n1", "meshctl", "service", "rollback", "fresh"),
+        1,
+        "keeps running unchanged",
+        "the volume notes");
     assertEquals("", cluster.sh("n2", "docker volume ls -qf name=notes").strip());
 
     cluster.sh("n2", "docker volume create notes");
+    cluster.sh("n1", "meshctl service rollback -d fresh");
     await().untilAsserted(() -> cluster.sh("n2", "docker ps -qf volume=notes | grep ."));
     awaitRuns("fresh", 1);
 
@@ -131,6 +143,109 @@ final class VanishedDataTest {
 
     project.sh("mv -T /var/lib/away /var/lib/disk");
     awaitRuns("shop_db", 2);
+
+    project.sh("docker stop db; mv /var/lib/disk /var/lib/away");
+    project.sh("! docker start db && test ! -e /var/lib/disk");
+    project.sh("mv -T /var/lib/away /var/lib/disk; docker start db");
+    awaitRuns("shop_db", 3);
     project.sh("meshctl stack rm shop");
+  }
+
+  @Test
+  void containerThatDockerStartsWithoutItsDiskIsKilled() {
+    ProjectDirectory project = ProjectDirectory.create(cluster, "mail");
+    project.write(
+        "compose.yaml",
+        """
+        services:
+          spool:
+            image: busybox
+            init: true
+            container_name: spool
+            command: [sh, -c, 'echo run >>/data/runs; exec sleep 100000']
+            volumes: [/var/lib/spool:/data]
+        """);
+    project.sh("cd /var/lib; mkdir spool mails; mount --bind mails spool");
+    project.deploy("n1", "").orFail();
+
+    project.sh("docker stop spool; umount /var/lib/spool; docker start spool");
+    awaitSays("meshctl service ps --no-trunc mail_spool", 0, "no longer mounted");
+    assertEquals("", cluster.sh("n1", "docker ps -qf name=spool").strip());
+
+    project.sh("mount --bind /var/lib/mails /var/lib/spool; docker start spool");
+    awaitRuns("mail_spool", 2);
+    project.sh("meshctl stack rm mail");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          below | type=bind,src=/var/lib/below/db | umount -l below | was on a disk that is no longer mounted
+          bound | src=bound,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/var/lib/bound/db | umount -l bound | no longer mounted
+          file  | type=bind,src=/var/lib/file/app.db,bind-create-src | rm file/app.db | the file /var/lib/file/app.db
+          """)
+  void updateStopsNoTaskForAVanishedSource(String name, String mount, String loss, String reason) {
+    cluster.sh(
+        "n2",
+        "cd /var/lib; mkdir -p %1$s/db %1$s.disk/db; mount --bind %1$s.disk %1$s; touch %1$s/app.db"
+            .formatted(name));
+    createWith(name, mount, "sleep 100000");
+    cluster.sh("n2", "cd /var/lib; " + loss);
+
+    assertSays(
+        cluster.run("n1", "meshctl", "service", "update", "--force", name),
+        1,
+        "keeps running unchanged",
+        reason);
+    cluster.sh(
+        "n1",
+        "meshctl service update -d --label-add a=b %1$s && meshctl exec %1$s true".formatted(name));
+
+    cluster.sh(
+        "n1",
+        "meshctl service update -q --force --replicas 0 %1$s && meshctl service scale -d %1$s=1"
+            .formatted(name));
+    awaitSays("meshctl service ps --no-trunc " + name, 0, "Rejected", reason);
+    cluster.sh("n1", "meshctl service rm " + name);
+  }
+
+  @Test
+  void corruptRecordLetsNoSlotStartEmpty() {
+    create("ledger", "entries");
+    cluster.sh("n1", "meshctl service scale ledger=0");
+    removeVolume("entries");
+    cluster.sh("n2", "echo '{' >" + RECORD);
+
+    cluster.sh("n1", "meshctl service scale -d ledger=1");
+    awaitSays("meshctl service ps --no-trunc ledger", 0, RECORD + ".unreadable is corrupt");
+
+    cluster.sh("n2", "rm " + RECORD + ".unreadable");
+    awaitRuns("ledger", 1);
+    cluster.sh("n1", "meshctl service rm ledger");
+  }
+
+  @Test
+  void renamedServiceWaitsForTheRemovedWriter() {
+    String hold = "until [ -e /data/release ]; do sleep 0.1; done; echo stop >>/data/runs; exit";
+    createWith(
+        "before",
+        "src=renamed --stop-grace-period 1h",
+        "sh -c 'trap \"%s\" TERM; while sleep 0.1; do :; done'".formatted(hold));
+    createWith("beside", "src=renamed", "sleep 100000");
+    cluster.sh("n1", "meshctl service rm before beside");
+
+    cluster.sh(
+        "n1",
+        "meshctl service create -d --name after --no-resolve-image --init --mount src=renamed,dst=/data busybox sleep 100000");
+    awaitSays(
+        "meshctl service ps -q after | xargs docker -H unix:///run/meshd/meshd.sock inspect",
+        0,
+        "waiting for before.1");
+
+    cluster.sh("n2", "touch $(docker volume inspect -f {{.Mountpoint}} renamed)/release");
+    awaitRuns("after", 1);
+    cluster.sh("n1", "meshctl service rm after");
   }
 }

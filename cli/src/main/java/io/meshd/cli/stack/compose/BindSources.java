@@ -105,14 +105,11 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
    * may have its files there. So does one that cannot be examined.
    */
   static SourceKind kindHere(Path source) {
-    if (Files.exists(source) && !Files.isDirectory(source)) {
-      return SourceKind.NO_DATA;
-    }
     try {
       SourceKind kind = SourceKind.ofFileSystem(Files.getFileStore(source).type());
-      return kind == SourceKind.SHARED ? kind : SourceKind.DIRECTORY;
+      return SourceKind.ofPath(source, kind == SourceKind.SHARED ? kind : SourceKind.DIRECTORY);
     } catch (IOException _) {
-      return SourceKind.DIRECTORY;
+      return SourceKind.ofPath(source, SourceKind.DIRECTORY);
     }
   }
 

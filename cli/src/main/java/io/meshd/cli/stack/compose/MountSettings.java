@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.ByteSize;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.DiscoverySocket;
@@ -116,16 +117,14 @@ record MountSettings(
   }
 
   private boolean needsProjectNode(ObjectNode volume) {
-    return switch (PlannedService.kind(volume)) {
-      case SHARED -> false;
-      // A volume in memory has no lasting data, but the project's services may share it.
-      case NO_DATA, FILE, DIRECTORY, VOLUME -> true;
-      // If it already runs untied, its node has told the scheduler whether the plugin is local.
-      case PLUGIN ->
-          ProjectNode.wasTied(service.deployed)
-              || PlannedService.sources(service.deployed.path("Spec"), "volume")
-                  .noneMatch(volume.path("Source").asText()::equals);
-    };
+    SourceKind kind = PlannedService.kind(volume);
+    // If it already runs untied, its node has told the scheduler whether the plugin is local.
+    if (kind == SourceKind.PLUGIN && !ProjectNode.wasTied(service.deployed)) {
+      return PlannedService.sources(service.deployed.path("Spec"), "volume")
+          .noneMatch(volume.path("Source").asText()::equals);
+    }
+    // A volume in memory has no lasting data, but the project's services may share it.
+    return kind != SourceKind.SHARED;
   }
 
   static String anonymousName(PlannedService service, String target) {

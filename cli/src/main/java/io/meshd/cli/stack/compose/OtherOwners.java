@@ -119,7 +119,7 @@ final class OtherOwners {
                         .formatted(stackOf(twin), source, stack.name())));
   }
 
-  /** Configuration files and sockets are often mounted without {@code :ro}. */
+  /** Sockets and the system's files are often mounted without {@code :ro}. */
   private static boolean hasData(String source) {
     return !source.startsWith("/") || BindSources.kindHere(Path.of(source)) != SourceKind.NO_DATA;
   }

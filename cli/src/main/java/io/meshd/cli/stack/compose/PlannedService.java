@@ -230,7 +230,7 @@ final class PlannedService {
 
   static Stream<String> written(JsonNode spec, String type) {
     return mounts(spec, type)
-        .filter(mount -> !mount.path("ReadOnly").asBoolean() && kind(mount) != SourceKind.NO_DATA)
+        .filter(mount -> SourceKind.writesData(ApiClient.convert(mount, Containers.Mount.class)))
         .map(mount -> BindSources.resolved(mount.path("Source").asText()));
   }
 }

@@ -94,13 +94,10 @@ final class SlotNodes {
   }
 
   private boolean isLocal(Containers.Mount mount) {
-    boolean own = isOwn(mount);
-    return switch (SourceKind.of(mount)) {
-      case NO_DATA, SHARED -> false;
-      case FILE, DIRECTORY -> own && !Boolean.TRUE.equals(mount.readOnly());
-      case PLUGIN -> own;
-      case VOLUME -> true;
-    };
+    SourceKind kind = SourceKind.of(mount);
+    return kind.isLocal()
+        && (isOwn(mount) || kind == SourceKind.VOLUME)
+        && (kind.isNamedVolume() || SourceKind.writesData(mount));
   }
 
   /** The tasks of each slot. The slots that should run come first, and the removed ones last. */

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out whether a path of this node is a local directory, shared storage, or has no data. */
+/** Finds out whether a path of this node is local, is shared storage, or has no data. */
 public final class PathKinds {
   private static final Logger LOG = LoggerFactory.getLogger(PathKinds.class);
 
@@ -50,17 +50,28 @@ public final class PathKinds {
   }
 
   private static SourceKind examine(Path path, boolean recursive) throws IOException {
-    if (Files.exists(path) && !Files.isDirectory(path)) {
-      return SourceKind.NO_DATA;
-    }
     String real = resolve(path.toAbsolutePath()).toString();
-    return Collections.max(
-        List.of(
-            in(MountTable.read(OWN_MOUNTS), real, recursive),
-            in(
-                MountTable.read(Files.exists(INIT_MOUNTS) ? INIT_MOUNTS : OWN_MOUNTS),
-                real,
-                recursive)));
+    return SourceKind.ofPath(
+        path, Collections.max(tables().stream().map(table -> in(table, real, recursive)).toList()));
+  }
+
+  /**
+   * The number of names in the mount point of the path's file system, so 0 for the root file
+   * system. It falls when that file system is unmounted. Has no time limit.
+   */
+  public static int mountDepth(Path path) throws IOException {
+    String real = resolve(path.toAbsolutePath()).toString();
+    return tables().stream()
+        .flatMap(table -> Stream.ofNullable(table.containing(real)))
+        .mapToInt(entry -> Path.of(entry.point()).getNameCount())
+        .max()
+        .orElse(0);
+  }
+
+  private static List<MountTable> tables() throws IOException {
+    return List.of(
+        MountTable.read(OWN_MOUNTS),
+        MountTable.read(Files.exists(INIT_MOUNTS) ? INIT_MOUNTS : OWN_MOUNTS));
   }
 
   /** Resolves the symbolic links of the part that exists. Fails for a link without a target. */

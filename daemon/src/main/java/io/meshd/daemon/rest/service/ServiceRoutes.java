@@ -16,6 +16,7 @@ import io.meshd.daemon.rest.request.LabelSettings;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.SpecVersions;
+import io.meshd.daemon.rest.source.VanishedSources;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
@@ -288,6 +289,7 @@ final class ServiceRoutes {
     List<String> dataWarnings =
         new DataChecks(proposer.state(), Instant.parse(cluster.now())).check(service, spec);
     survey.refuseTaken(spec, service.ports(), proposer.state());
+    VanishedSources.refuse(cluster, proposer.state(), service, spec);
     String rolledBack = why;
     String deploy = why == null ? deploy(exchange, proposer.state()) : null;
     RegistryAuth credentials = auth;

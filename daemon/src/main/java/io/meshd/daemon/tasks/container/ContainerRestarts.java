@@ -53,6 +53,9 @@ final class ContainerRestarts {
   /** Whether the container has what it needs of this node, since the Engine's last start. */
   private boolean prepared;
 
+  /** Whether the container has started again since its sources were last checked. */
+  private boolean sourcesUnchecked;
+
   ContainerRestarts(
       ContainerTask task,
       ContainerFile file,
@@ -135,7 +138,30 @@ final class ContainerRestarts {
     if (now.phase() == Phase.RUNNING && !Objects.equals(now.pid(), container.pid())) {
       record(history().stopped(unseenRun()), STOPPED_BY_USER);
     }
+    sourcesUnchecked |= task.stored().isBetweenRuns();
     restoreSpec();
+  }
+
+  /**
+   * Kills a container that {@code docker start} has started without its data, as on the mount point
+   * of a missing disk. The Engine does not ask meshd before such a start. Returns whether it did.
+   */
+  boolean stopIfDataHasVanished(ContainerState container) throws IOException {
+    if (!sourcesUnchecked || TaskSpecFiles.isOutline(task.task())) {
+      return false;
+    }
+    try {
+      engine.sources.requirePresent(task.task());
+      sourcesUnchecked = false;
+      return false;
+    } catch (RefusedException e) {
+      engine.existing().kill(container.id());
+      ContainerState killed = Objects.requireNonNullElse(engine.inspect(container.id()), container);
+      record(
+          history().stopped(run(killed, TaskState.SHUTDOWN)),
+          ManagedTask.NOT_STARTED + e.getMessage());
+      return true;
+    }
   }
 
   /** Records that a user has stopped a container that no longer exists, if one has. */

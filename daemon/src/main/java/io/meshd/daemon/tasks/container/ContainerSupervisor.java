@@ -323,6 +323,19 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     return containers.images;
   }
 
+  /** Says which slot has lost its data in that source, and what to do; null if none has. Blocks. */
+  public @Nullable String findLoss(SourceContents.Source source) throws IOException {
+    return containers.sources.findLoss(source);
+  }
+
+  /** Lets the slot start with whatever this node has in its sources now. Blocks. */
+  public void forgetSources(String serviceId, long slot) throws IOException {
+    containers.sources.forget(serviceId, slot);
+    all().stream()
+        .filter(task -> task.stored().task().serviceId().equals(serviceId))
+        .forEach(ContainerTask::recordMountsAgain);
+  }
+
   /** Removes the containers of all tasks, for a node that leaves its cluster. */
   public void removeContainers() throws IOException {
     containers.sources.clear();

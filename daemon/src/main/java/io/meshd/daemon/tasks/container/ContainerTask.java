@@ -391,6 +391,9 @@ final class ContainerTask extends ManagedTask {
       }
       if (container != null && container.runs() && restarts.keepsContainer()) {
         restarts.onRunning(container);
+        if (restarts.stopIfDataHasVanished(container)) {
+          return;
+        }
       }
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());
@@ -442,6 +445,13 @@ final class ContainerTask extends ManagedTask {
   void forgetProcess() {
     readiness = null;
     paused = false;
+    startedMounts.reset();
+  }
+
+  /** Records the sources of a running container again, after the node has forgotten them. */
+  void recordMountsAgain() {
+    startedMounts.reset();
+    look();
   }
 
   /** Returns false if something else has happened while it waited for the task to listen. */

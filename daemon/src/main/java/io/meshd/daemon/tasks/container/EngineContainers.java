@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Comparators;
+import io.meshd.api.Containers;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
 import io.meshd.daemon.tasks.engine.BridgeDevices;
@@ -79,13 +80,14 @@ final class EngineContainers {
       BridgeSteps bridges,
       UsedSources sources) {
     this.sources = sources;
-    this.directories = new BindDirectories(engine);
+
     this.bridges = bridges;
     this.permissions = permissions;
     this.swarm = swarm;
     this.payloads = payloads;
     this.registryAuth = registryAuth;
     this.calls = new EngineCalls(engine);
+    this.directories = new BindDirectories(calls);
     this.existing = new ExistingContainers(calls);
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls);
@@ -161,7 +163,7 @@ final class EngineContainers {
     coverBridges(container);
     swarm.checkVolumes(container, calls);
     prepareSources(task);
-    CreateRequest request = new CreateRequest(task, container);
+    CreateRequest request = new CreateRequest(task, withProtectedSources(task, container));
     String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
     for (int i = 1; i < joined.size(); i++) {
       var _ =
@@ -170,6 +172,21 @@ final class EngineContainers {
               Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
     }
     return id;
+  }
+
+  /** Keeps the Engine from creating a slot's directory again, which {@code docker start} would. */
+  private DesiredContainer withProtectedSources(DesiredTask task, DesiredContainer container)
+      throws IOException {
+    if (container.mounts().stream().noneMatch(BindDirectories::isCreated)) {
+      return container;
+    }
+    List<String> kinds = mounts.of(task);
+    List<Containers.Mount> result = new ArrayList<>();
+    for (Containers.Mount mount : container.mounts()) {
+      boolean keeps = BindDirectories.isCreated(mount) && sources.protects(task, kinds, mount);
+      result.add(keeps ? BindDirectories.withoutCreation(mount) : mount);
+    }
+    return container.withMounts(result);
   }
 
   /** Call it before a task's container is created or started again. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.container;
 
+import com.google.common.collect.Streams;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.SourceKind;
@@ -25,10 +26,23 @@ final class FoundMounts {
     this.calls = calls;
   }
 
-  /** Whether those are results of {@link #of}. meshd 0.8 stored other words, or none. */
-  static boolean areKinds(@Nullable List<String> words) {
-    return words != null
-        && words.stream().allMatch(word -> ApiEnum.find(SourceKind.values(), word) != null);
+  /**
+   * Brings the stored words for a started task's mounts up to date. meshd 0.8 stored other words,
+   * or none, and 0.9 took every file for no data. Nothing else changes, because the container keeps
+   * the sources that it had at its start. Blocks.
+   */
+  List<String> update(DesiredTask task, @Nullable List<String> stored) throws IOException {
+    if (stored == null
+        || stored.stream().anyMatch(word -> ApiEnum.find(SourceKind.values(), word) == null)) {
+      return of(task);
+    }
+    List<String> found = stored.contains(SourceKind.NO_DATA.word()) ? of(task) : stored;
+    return Streams.zip(
+            stored.stream(),
+            found.stream(),
+            (old, now) ->
+                SourceKind.NO_DATA.matches(old) && SourceKind.FILE.matches(now) ? now : old)
+        .toList();
   }
 
   /** Whether a volume among those may have another kind once the Engine has created it. */

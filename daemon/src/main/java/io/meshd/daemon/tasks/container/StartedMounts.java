@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -20,9 +21,18 @@ final class StartedMounts {
   private final ContainerTask task;
   private final EngineContainers engine;
 
+  /** Whether an earlier daemon has examined the mounts, perhaps one of another release. */
+  private final boolean inherited;
+
   StartedMounts(ContainerTask task, EngineContainers engine) {
     this.task = task;
     this.engine = engine;
+    this.inherited = task.stored().phase().compareTo(TaskStatus.Phase.STARTING) >= 0;
+  }
+
+  /** Makes the next {@link #record} examine the sources again. */
+  void reset() {
+    busyOrDone.set(false);
   }
 
   /** Does not block. Call it at each look at the running container, to retry after a failure. */
@@ -38,11 +48,11 @@ final class StartedMounts {
     boolean done = false;
     try {
       List<String> kinds = task.stored().mountData();
-      if (kinds == null || !FoundMounts.areKinds(kinds)) {
-        kinds = engine.mounts.of(started);
-        task.setMountKinds(kinds);
+      List<String> now = inherited || kinds == null ? engine.mounts.update(started, kinds) : kinds;
+      if (!now.equals(kinds)) {
+        task.setMountKinds(now);
       }
-      done = engine.sources.record(started, kinds);
+      done = engine.sources.record(started, now);
     } catch (IOException e) {
       LOG.warn("task {}: cannot record its mounts: {}", started.name(), e.getMessage());
     } finally {

@@ -1,13 +1,12 @@
 package io.meshd.daemon.tasks.container;
 
 import com.google.common.hash.Hashing;
-import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.SourceKind;
-import io.meshd.api.settings.SocketPaths;
 import io.meshd.daemon.host.disk.DurableFiles;
-import io.meshd.daemon.host.disk.TimedFileCalls;
+import io.meshd.daemon.tasks.container.SourceContents.Source;
+import io.meshd.daemon.tasks.container.SourceMarks.Mark;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HeldSlots;
@@ -15,24 +14,32 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the Engine from creating a held slot's volume or directory a second time. One that has
- * vanished was pruned, or is on a disk that is not mounted, and a database would take the new one
- * for its first start. Other tasks that mount it are refused too, since they would hide the loss.
+ * Keeps a held slot from starting with an empty directory in place of its volume, directory or
+ * file. A source that has vanished was pruned, or is on a disk that is not mounted, and a database
+ * would take the empty one for its first start. Other tasks that mount it are refused too, since
+ * they would hide the loss.
  *
  * <p>A file has an entry for each slot, with the sources of its tasks on this node. It has only
- * their digests, because mounts are not stored in plaintext. All methods block, and are
- * thread-safe.
+ * their digests, because mounts are not stored in plaintext. A corrupt file is renamed. Until a
+ * person deletes it, a slot without a new entry starts only if its sources have data.
+ *
+ * <p>All methods block, and are thread-safe.
  */
-final class UsedSources {
+public final class UsedSources {
+  private static final Logger LOG = LoggerFactory.getLogger(UsedSources.class);
 
   /** A system's cleaners empty these. */
   private static final List<String> TEMPORARY = List.of("/tmp", "/var/tmp");
@@ -40,20 +47,53 @@ final class UsedSources {
   /** How many sources of a slot's earlier specs are kept. */
   private static final int EARLIER_SOURCES = 32;
 
-  /** {@code sources}: the most recently used first. */
-  private record Entry(HeldSlots.Slot slot, List<String> sources) {}
+  private static final String CORRUPT = "used-sources.unreadable";
 
-  private record Stored(List<Entry> entries) {}
+  /**
+   * @param sources their digests, the most recently used first
+   * @param marks by those digests; null from meshd 0.9
+   */
+  private record Entry(
+      HeldSlots.Slot slot, List<String> sources, @Nullable Map<String, Mark> marks) {
+    Entry {
+      Objects.requireNonNull(slot);
+      sources = List.copyOf(sources);
+    }
 
-  private final TimedFileCalls<Boolean> files = new TimedFileCalls<>(TimedFileCalls.LIMIT);
+    Mark mark(String digest) {
+      return marks == null ? Mark.NONE : marks.getOrDefault(digest, Mark.NONE);
+    }
+
+    boolean isOf(HeldSlots.Slot other) {
+      return slot.serviceId().equals(other.serviceId()) && slot.number() == other.number();
+    }
+  }
+
+  private record Stored(List<Entry> entries) {
+    Stored {
+      entries = List.copyOf(entries);
+    }
+  }
+
   private final Path file;
-  private final EngineCalls calls;
+  private final SourceMarks marks;
+  private final SourceContents contents;
   private final HeldSlots slots;
 
   UsedSources(Path directory, Engine engine, HeldSlots slots) {
     this.file = directory.resolve("used-sources");
-    this.calls = new EngineCalls(engine);
+    this.marks = new SourceMarks(new EngineCalls(engine));
+    this.contents = new SourceContents(engine);
     this.slots = slots;
+  }
+
+  /** Whether the mount's source can vanish. A plugin or a volume's options find the data again. */
+  public static boolean covers(Containers.Mount mount) {
+    String path = SourceKind.boundPath(mount);
+    return path == null
+        ? SourceKind.of(mount) == SourceKind.VOLUME
+        : SourceKind.of(mount).isLocal()
+            && TEMPORARY.stream().noneMatch(top -> (path + "/").startsWith(top + "/"));
   }
 
   /**
@@ -67,108 +107,160 @@ final class UsedSources {
     if (writer == null) {
       return false;
     }
-    List<String> sources = new ArrayList<>();
-    for (int index : writer.mounts()) {
-      Containers.Mount mount = mounts(task).get(index);
-      SourceKind kind =
-          ApiEnum.find(SourceKind.values(), index < kinds.size() ? kinds.get(index) : null);
-      if (kind != null && kind != SourceKind.NO_DATA && isCreatedEmpty(mount) && exists(mount)) {
-        sources.add(digest(mount));
+    Map<String, Mark> found = new LinkedHashMap<>();
+    for (Source source : own(task, kinds)) {
+      Mark mark = marks.of(source);
+      if (mark != null) {
+        found.put(digest(source), mark);
       }
     }
-    add(writer.slot(), sources);
+    add(writer.slot(), found);
     return true;
   }
 
-  private synchronized void add(HeldSlots.Slot slot, List<String> sources) throws IOException {
-    List<Entry> before = read();
-    List<Entry> after = new ArrayList<>();
-    Set<String> all = new LinkedHashSet<>(sources);
-    for (Entry old : before) {
-      if (slots.nameIfHere(old.slot) == null) {
-        continue;
-      }
-      if (old.slot.serviceId().equals(slot.serviceId()) && old.slot.number() == slot.number()) {
-        all.addAll(old.sources); // a rollback may mount them again
-      } else {
-        after.add(old);
+  /** The sources to which the task writes its slot's own data. */
+  private List<Source> own(DesiredTask task, List<String> kinds) {
+    HeldSlots.Writer writer = slots.writer(task.id());
+    return (writer == null ? Stream.<Integer>empty() : writer.mounts().stream())
+        .filter(index -> index < kinds.size() && !SourceKind.NO_DATA.matches(kinds.get(index)))
+        .map(mounts(task)::get)
+        .filter(UsedSources::covers)
+        .map(Source::of)
+        .toList();
+  }
+
+  /** Whether the mount's source is recorded, or will be when the task has started. */
+  boolean protects(DesiredTask task, List<String> kinds, Containers.Mount mount)
+      throws IOException {
+    Source source = Source.of(mount);
+    return own(task, kinds).contains(source) || !entriesWith(source).isEmpty();
+  }
+
+  private synchronized void add(HeldSlots.Slot slot, Map<String, Mark> found) throws IOException {
+    Map<String, Mark> all = new LinkedHashMap<>(found);
+    for (Entry old : current().stream().filter(entry -> entry.isOf(slot)).toList()) {
+      for (String digest : old.sources) {
+        // A rollback may mount an earlier source again, and a disk may go while its task runs.
+        if (old.mark(digest).isLost(found.get(digest))) {
+          all.put(digest, old.mark(digest));
+        }
       }
     }
-    if (!all.isEmpty()) {
-      after.add(new Entry(slot, all.stream().limit(sources.size() + EARLIER_SOURCES).toList()));
+    List<String> kept = all.keySet().stream().limit(found.size() + EARLIER_SOURCES).toList();
+    all.keySet().retainAll(kept);
+    if (!kept.isEmpty()) {
+      put(new Entry(slot, kept, all));
     }
-    if (!Set.copyOf(after).equals(Set.copyOf(before))) {
+  }
+
+  /** Lets the slot start with whatever this node has in its sources now. */
+  synchronized void forget(String serviceId, long slot) throws IOException {
+    put(new Entry(new HeldSlots.Slot(serviceId, slot, Instant.now().toString()), List.of(), null));
+  }
+
+  private void put(Entry entry) throws IOException {
+    List<Entry> after = new ArrayList<>(current());
+    after.removeIf(old -> old.isOf(entry.slot));
+    after.add(entry);
+    if (!Set.copyOf(after).equals(Set.copyOf(read()))) {
       DurableFiles.write(file, Json.bytes(new Stored(after)));
     }
   }
 
   /**
-   * Checks the sources that the start of the task's container would create.
+   * Checks the sources of a task whose container is to start.
    *
-   * @throws RefusedException if a source that a slot has written to no longer exists
+   * @throws RefusedException if a source that a slot has written to has vanished, or may have
    */
   void requirePresent(DesiredTask task) throws IOException {
     for (Containers.Mount mount : mounts(task)) {
-      String owner = isCreatedEmpty(mount) ? owner(digest(mount)) : null;
-      if (owner != null && !exists(mount)) {
-        boolean bind = SocketPaths.isBind(mount);
+      String loss = covers(mount) ? findLoss(Source.of(mount)) : null;
+      if (loss != null) {
+        throw new RefusedException(409, loss);
+      }
+    }
+    HeldSlots.Writer writer = slots.writer(task.id());
+    Path corrupt = file.resolveSibling(CORRUPT);
+    if (writer == null
+        || !Files.exists(corrupt)
+        || current().stream().anyMatch(entry -> entry.isOf(writer.slot()))) {
+      return;
+    }
+    for (Containers.Mount mount : writer.mounts().stream().map(mounts(task)::get).toList()) {
+      if (covers(mount) && contents.of(Source.of(mount)) != SourceContents.Content.DATA) {
         throw new RefusedException(
             409,
-            "the %s %s with the data of %s no longer exists on this node: mount its disk%s, or restore it while the service is stopped; to start without that data, run `%s %2$s` there"
-                .formatted(
-                    bind ? "directory" : "volume",
-                    mount.source(),
-                    owner,
-                    bind ? "" : " and restart Docker",
-                    bind ? "mkdir -p" : "docker volume create"));
+            "%s is missing or empty, and this node cannot tell whether it had data, because its record %s is corrupt: check that all of the node's disks are mounted and that no data is missing, then delete that file"
+                .formatted(mount.source(), corrupt));
       }
     }
   }
 
-  private synchronized @Nullable String owner(String digest) throws IOException {
+  /** Says which slot has lost its data in that source, and what to do; null if none has. */
+  @Nullable String findLoss(Source source) throws IOException {
+    List<Entry> owners = entriesWith(source);
+    Mark now = owners.isEmpty() ? null : marks.of(source);
+    for (Entry owner : owners) {
+      Mark before = owner.mark(digest(source));
+      String slot = slots.nameIfHere(owner.slot);
+      if (slot != null && before.isLost(now)) {
+        return describeLoss(source, slot, before, now);
+      }
+    }
+    return null;
+  }
+
+  private String describeLoss(Source source, String slot, Mark before, @Nullable Mark now) {
+    String noun = source.volume() != null ? "volume" : before.file() ? "file" : "directory";
+    boolean missing = now == null || (before.file() && !now.file());
+    return "the %s %s with the data of %s %s: mount its disk%s, or restore it while the service is stopped; to start without that data, %srun `meshctl service move --no-copy %3$s %s`"
+        .formatted(
+            noun,
+            source.describe(),
+            slot,
+            missing ? "no longer exists on this node" : "was on a disk that is no longer mounted",
+            missing && source.path() == null ? " and restart Docker" : "",
+            missing && source.path() != null ? "create an empty " + source.path() + " and " : "",
+            slots.nodeName());
+  }
+
+  private List<Entry> entriesWith(Source source) throws IOException {
+    String digest = digest(source);
     return read().stream()
-        .filter(entry -> entry.sources.contains(digest))
-        .flatMap(entry -> Stream.ofNullable(slots.nameIfHere(entry.slot)))
-        .findFirst()
-        .orElse(null);
+        .filter(entry -> entry.sources.contains(digest) && slots.nameIfHere(entry.slot) != null)
+        .toList();
   }
 
   /** Forgets everything, for a node that leaves its cluster. */
   synchronized void clear() throws IOException {
     DurableFiles.delete(file);
+    DurableFiles.delete(file.resolveSibling(CORRUPT));
   }
 
-  private List<Entry> read() throws IOException {
-    Stored stored = DurableFiles.readOrSetAside(file, Stored.class);
-    return stored == null ? List.of() : stored.entries;
+  /** The entries of the slots whose data on this node still matters. */
+  private List<Entry> current() throws IOException {
+    return read().stream().filter(entry -> slots.nameIfHere(entry.slot) != null).toList();
   }
 
-  /**
-   * Whether the Engine puts an empty source in place of a missing one. It refuses other binds, and
-   * a volume with a driver or options finds its data again by those.
-   */
-  private static boolean isCreatedEmpty(Containers.Mount mount) {
-    if (!SocketPaths.isBind(mount)) {
-      return SourceKind.of(mount) == SourceKind.VOLUME;
+  private synchronized List<Entry> read() throws IOException {
+    try {
+      Stored stored = DurableFiles.read(file, Stored.class);
+      return stored == null ? List.of() : stored.entries;
+    } catch (DurableFiles.CorruptFileException _) {
+      DurableFiles.rename(file, CORRUPT);
+      LOG.error(
+          "{} is corrupt: renamed it to {}; until that file is deleted, tasks whose own volumes or directories are missing or empty are rejected",
+          file,
+          CORRUPT);
+      return List.of();
     }
-    return BindDirectories.isCreated(mount)
-        && TEMPORARY.stream().noneMatch(Path.of(String.valueOf(mount.source()))::startsWith);
-  }
-
-  private boolean exists(Containers.Mount mount) throws IOException {
-    String source = String.valueOf(mount.source());
-    return SocketPaths.isBind(mount)
-        ? files.call(source, () -> Files.exists(Path.of(source)))
-        : EngineVolume.find(source, calls) != null;
   }
 
   private static List<Containers.Mount> mounts(DesiredTask task) {
     return Objects.requireNonNull(task.container()).mounts();
   }
 
-  private static String digest(Containers.Mount mount) {
-    return Hashing.sha256()
-        .hashString(String.valueOf(mount.source()), StandardCharsets.UTF_8)
-        .toString();
+  private static String digest(Source source) {
+    return Hashing.sha256().hashString(source.describe(), StandardCharsets.UTF_8).toString();
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -7,7 +8,10 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
+import java.util.Collections;
+import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,11 +42,37 @@ final class EarlierWriters {
           && !status.phase().terminal()
           && (record == null || !record.reachable())
           && !mayOverlap(other, next, state)
-          && precedes(other, next, state)) {
+          && (precedes(other, next, state) || leavesDataTo(other, tasks.task(next.id()), state))) {
         return other.name();
       }
     }
     return null;
+  }
+
+  /**
+   * Whether the tasks write to the same source, and the first one's service was removed or stopped,
+   * as after a rename. A service that goes on running shares the source on purpose.
+   */
+  private static boolean leavesDataTo(
+      DesiredTask other, @Nullable DesiredTask next, ClusterState state) {
+    return next != null
+        && !Collections.disjoint(written(other), written(next))
+        && state.tasks().values().stream()
+            .noneMatch(task -> task.wanted() && task.serviceId().equals(other.serviceId()));
+  }
+
+  /** The names of the volumes, and the node's paths, to which the task writes data. */
+  private static List<String> written(DesiredTask task) {
+    return Stream.ofNullable(task.container())
+        .flatMap(container -> container.mounts().stream())
+        .filter(SourceKind::writesData)
+        .flatMap(
+            mount ->
+                Stream.concat(
+                    Stream.ofNullable(mount.source()),
+                    Stream.ofNullable(SourceKind.boundPath(mount))))
+        .map(source -> source.replaceFirst("/+$", ""))
+        .toList();
   }
 
   /** With start-first, the user has chosen that the service's tasks share their mounts. */

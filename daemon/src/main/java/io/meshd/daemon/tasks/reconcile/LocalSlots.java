@@ -51,6 +51,11 @@ public record LocalSlots(String nodeId, Supplier<ClusterState> state) implements
         : service.name() + "." + slot.number();
   }
 
+  @Override
+  public String nodeName() {
+    return state.get().hostname(nodeId);
+  }
+
   private static boolean canBeHeld(ServiceRecord service) {
     return !ServiceSpecs.global(service.spec()) && !DisposableData.isSet(service.spec().labels());
   }

@@ -2,8 +2,10 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.HostPort;
@@ -114,11 +116,22 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     newest = state;
   }
 
-  /** The status with its mounts in words that all managers know: those of 0.8 drop others. */
+  /** Translates the kinds of a status's mounts for older managers, which drop unknown kinds. */
   static TaskRecord.Status withKnownMounts(TaskRecord.Status status, @Nullable ClusterState state) {
-    return state == null || status.mountData() == null
-        ? status
-        : status.withMountData(new Command.Report("", status).knownTo(state).status().mountData());
+    List<String> kinds = status.mountData();
+    if (kinds == null) {
+      return status;
+    }
+    TaskRecord.Status known =
+        state != null && CommandFormat.agreed(state) >= CommandFormat.HELD_FILES
+            ? status
+            : status.withMountData(
+                kinds.stream()
+                    .map(kind -> SourceKind.FILE.matches(kind) ? SourceKind.NO_DATA.word() : kind)
+                    .toList());
+    return state == null
+        ? known
+        : status.withMountData(new Command.Report("", known).knownTo(state).status().mountData());
   }
 
   /** Reports a status again, unless a report of the task is waiting. */

@@ -18,6 +18,11 @@ public interface HeldSlots {
         public @Nullable String nameIfHere(Slot slot) {
           return null;
         }
+
+        @Override
+        public String nodeName() {
+          return "NODE";
+        }
       };
 
   /**
@@ -38,4 +43,7 @@ public interface HeldSlots {
    * removed or has disposable data, or the slot has got another node since.
    */
   @Nullable String nameIfHere(Slot slot);
+
+  /** This node's hostname, for messages. */
+  String nodeName();
 }

@@ -69,7 +69,10 @@ class PathKindsTest {
     Path link = Files.createSymbolicLink(directory.resolve("link"), Path.of("/proc/sys/kernel"));
     Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
     assertEquals(SourceKind.NO_DATA, kinds.of(link + "/new/deeper", true));
-    assertEquals(SourceKind.NO_DATA, kinds.of("" + Files.createFile(directory.resolve("f")), true));
+    assertEquals(SourceKind.NO_DATA, kinds.of(link + "/hostname", true));
+    assertEquals(SourceKind.NO_DATA, kinds.of("/etc/passwd", true));
+    assertEquals(SourceKind.FILE, kinds.of("pom.xml", true));
+    assertEquals(1, PathKinds.mountDepth(Path.of("/proc/self/fd")));
     assertEquals(SourceKind.DIRECTORY, kinds.of(loop.toString(), true));
     assertEquals(SourceKind.DIRECTORY, kinds.of("/no\0path", true));
   }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
@@ -126,6 +127,11 @@ class EngineContainersTest {
           public String nameIfHere(Slot slot) {
             return slot.serviceId() + "." + slot.number() + " of " + slot.since();
           }
+
+          @Override
+          public String nodeName() {
+            return "n2";
+          }
         };
     UsedSources sources =
         new UsedSources(folder, new Engine(folder.resolve("engine"), folder.resolve("own")), slots);
@@ -135,8 +141,24 @@ class EngineContainersTest {
         assertThrows(RefusedException.class, () -> sources.requirePresent(task(mountOf("rows"))));
 
     assertEquals(
-        "the volume rows with the data of s1.1 of 2027-01-01T00:00:00Z no longer exists on this node: mount its disk and restart Docker, or restore it while the service is stopped; to start without that data, run `docker volume create rows` there",
+        "the volume rows with the data of s1.1 of 2027-01-01T00:00:00Z no longer exists on this node: mount its disk and restart Docker, or restore it while the service is stopped; to start without that data, run `meshctl service move --no-copy s1.1 of 2027-01-01T00:00:00Z n2`",
         refusal.getMessage());
+  }
+
+  @Test
+  void fileOfATaskThatAnEarlierReleaseStartedIsReportedAgain(@TempDir Path folder)
+      throws IOException {
+    String bind = "{\"Type\": \"bind\", \"Source\": \"%s\", \"Target\": \"/data\"}";
+    Path file = Path.of("pom.xml").toAbsolutePath();
+    DesiredTask task =
+        task(
+            ", \"Mounts\": [%s, %s]"
+                .formatted(bind.formatted(file), bind.formatted(file.getParent())));
+    String none = SourceKind.NO_DATA.word();
+
+    assertEquals(
+        List.of(SourceKind.FILE.word(), none),
+        containers(folder).mounts.update(task, List.of(none, none)));
   }
 
   private static String mountOf(String volume) {

@@ -1,0 +1,55 @@
+package io.meshd.daemon.rest.source;
+
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
+import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.tasks.container.ContainerSupervisor;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The call by which the leader ends a slot's wait for data that has vanished from a node. */
+public final class RecordedSources {
+  private record Slot(@Nullable String serviceId, long number) {}
+
+  private static final NodeCall<Slot> CALL =
+      NodeCall.of(Routes.Access.MANAGERS, "used-sources/forget", CommandFormat.HELD_FILES)
+          .withJson(Slot.class);
+
+  private RecordedSources() {}
+
+  /** Registers the node's side. */
+  public static void addTo(Routes routes, Supplier<ContainerSupervisor> containers) {
+    CALL.serve(
+        routes,
+        (exchange, slot) -> {
+          if (slot == null || slot.serviceId == null) {
+            throw new ApiException(400, "invalid request: expected a service ID and a slot");
+          }
+          containers.get().forgetSources(slot.serviceId, slot.number);
+          exchange.respond(200, Map.of());
+        });
+  }
+
+  /**
+   * Makes the node start the slot with whatever it has in the slot's sources. A node of meshd 0.9
+   * is not asked; its rejection of a task says how to create the missing source.
+   *
+   * @throws IOException with a complete sentence if the node has not confirmed it
+   */
+  public static void forget(ClusterAccess cluster, NodeRecord node, String serviceId, long slot)
+      throws IOException, InterruptedException {
+    if (node.knows(CommandFormat.HELD_FILES)) {
+      try (InputStream response =
+          CALL.open(cluster.nodes(), node, new Slot(serviceId, slot), NodeReader.LIMIT)) {
+        var _ = response.readNBytes(1024); // reaches the end, so that the connection is reused
+      }
+    }
+  }
+}

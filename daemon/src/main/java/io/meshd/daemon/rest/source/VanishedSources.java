@@ -1,0 +1,140 @@
+package io.meshd.daemon.rest.source;
+
+import io.meshd.api.Json;
+import io.meshd.api.PlainText;
+import io.meshd.api.Services;
+import io.meshd.api.settings.DisposableData;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.machine.StateMachine;
+import io.meshd.daemon.state.template.TaskTemplates;
+import io.meshd.daemon.tasks.container.ContainerSupervisor;
+import io.meshd.daemon.tasks.container.SourceContents.Source;
+import io.meshd.daemon.tasks.container.UsedSources;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses an update that would stop a running task for a successor that its node rejects, because a
+ * source of its mounts has vanished. A node that cannot be asked does not block the update, since
+ * its own check still protects the data.
+ */
+public final class VanishedSources {
+  private static final Logger LOG = LoggerFactory.getLogger(VanishedSources.class);
+
+  private static final NodeCall<Source> CALL =
+      NodeCall.of(Routes.Access.MANAGERS, "used-sources/check", CommandFormat.HELD_FILES)
+          .withJson(Source.class);
+
+  /** The time for all responses. */
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  private static final int CONCURRENT_REQUESTS = 32;
+  private static final int MAX_RESPONSE_BYTES = 1 << 16;
+
+  private record Query(NodeRecord node, Source source) {}
+
+  private VanishedSources() {}
+
+  /** Registers the node's side. */
+  public static void addTo(Routes routes, Supplier<ContainerSupervisor> containers) {
+    CALL.serve(
+        routes,
+        (exchange, source) -> {
+          if (source == null) {
+            throw new ApiException(400, "invalid request: expected a source");
+          }
+          String loss = containers.get().findLoss(source);
+          exchange.respond(200, Map.of("loss", Objects.requireNonNullElse(loss, "")));
+        });
+  }
+
+  /**
+   * Checks an update or a rollback to that spec before it is proposed.
+   *
+   * @throws ApiException with the node's reason
+   */
+  public static void refuse(
+      ClusterAccess cluster, ClusterState state, ServiceRecord service, Services.ServiceSpec spec)
+      throws InterruptedException {
+    // The nodes do not know yet that this update gives the data up.
+    boolean givesUp =
+        DisposableData.isSet(spec.labels()) && !DisposableData.isSet(service.spec().labels());
+    boolean onlyStops = !ServiceSpecs.global(spec) && ServiceSpecs.replicas(spec) == 0;
+    if (givesUp || onlyStops || ServiceSpecs.mounts(spec.taskTemplate()).isEmpty()) {
+      return;
+    }
+    StateMachine trial = new StateMachine(state);
+    long version = state.services().getOrDefault(service.id(), service).version();
+    var _ =
+        trial.apply(
+            new Command.UpdateService(cluster.now(), service.id(), version, spec, null, null));
+    ServiceRecord updated = trial.state().services().get(service.id());
+    if (updated == null || updated.version() == version) {
+      return;
+    }
+    List<Query> queries =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceId().equals(service.id()))
+            .filter(task -> task.running() && !updated.isUpToDate(task))
+            .flatMap(task -> queries(updated, task, state).stream())
+            .distinct()
+            .toList();
+    Duration limit = cluster.nodes().extend(LIMIT, queries.stream().map(Query::node).toList());
+    for (var answer :
+        NodeRequests.ask(queries, CONCURRENT_REQUESTS, limit, one -> ask(cluster, one))) {
+      String node = answer.target().node.hostname();
+      String loss = answer.answer();
+      if (loss == null) {
+        LOG.info(
+            "node {} cannot check the mounts of {}: {}", node, service.name(), answer.failure());
+      } else if (!loss.isEmpty()) {
+        throw ClusterAccess.refused(
+            Outcome.Reason.FAILED_PRECONDITION,
+            "service %s keeps running unchanged, because node %s would reject its new task: %s"
+                .formatted(service.name(), node, PlainText.line(loss)));
+      }
+    }
+  }
+
+  /** One query for each source that the task's successor would mount on the same node. */
+  private static List<Query> queries(ServiceRecord updated, TaskRecord task, ClusterState state) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node == null
+        || node.status() != NodeRecord.NodeState.READY
+        || !node.knows(CommandFormat.HELD_FILES)) {
+      return List.of();
+    }
+    return ServiceSpecs.mounts(updated.spec().taskTemplate()).stream()
+        .filter(UsedSources::covers)
+        .map(
+            mount ->
+                new Query(node, Source.of(TaskTemplates.fill(mount, updated, task.slot(), node))))
+        .toList();
+  }
+
+  private static String ask(ClusterAccess cluster, Query query)
+      throws IOException, InterruptedException {
+    try (InputStream response = CALL.open(cluster.nodes(), query.node, query.source, LIMIT)) {
+      return Json.MAPPER.readTree(response.readNBytes(MAX_RESPONSE_BYTES)).path("loss").asText();
+    }
+  }
+}
