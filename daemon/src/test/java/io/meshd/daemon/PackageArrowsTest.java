@@ -162,7 +162,7 @@ class PackageArrowsTest {
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
       rest.move:          cluster.command cluster.control cluster.orchestrate host.disk host.linux
                           http rest.container rest.request state state.format state.template
-                          state.volume tasks.engine tasks.runtime
+                          state.volume tasks.engine tasks.runtime rest.source
       rest.network:       cluster.command cluster.control host.link http observe.access rest.request
                           state state.check state.format state.machine state.view tasks.engine
                           tasks.plugin tasks.reconcile

@@ -134,6 +134,9 @@ public abstract class ApiOnSocket {
       // Every node is prepared for a move.
       return new ByteArrayInputStream("{\"usedBytes\":0}".getBytes(StandardCharsets.UTF_8));
     }
+    if (path.startsWith("/mesh/v1/local/used-sources/forget?")) {
+      return new ByteArrayInputStream("{}".getBytes(StandardCharsets.UTF_8));
+    }
     throw new IOException("no node here");
   }
 

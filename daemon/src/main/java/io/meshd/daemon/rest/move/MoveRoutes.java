@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.move;
 
+import io.meshd.daemon.rest.source.RecordedSources;
 import io.meshd.api.Json;
 import io.meshd.api.Moves;
 import io.meshd.api.Paths;
@@ -118,6 +119,12 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
 
   /** Lets the slot start with whatever the target has. */
   private SlotMove accept(Proposer proposer, MoveChecks checks) throws InterruptedException {
+    try {
+      RecordedSources.forget(
+          cluster, checks.target(), checks.slot().service().id(), checks.slot().number());
+    } catch (IOException e) {
+      throw checks.refusal(e.getMessage());
+    }
     SlotMove move = newMove(checks.slot(), checks.target(), List.of());
     propose(proposer, checks.slot(), move);
     return move;
