@@ -48,9 +48,13 @@ public final class VolumeArchive implements AutoCloseable {
   /**
    * Covers names, types, owners, modes, links and contents. File systems differ in their holes, the
    * range of their times and the order of their attributes, and a plugin's has {@code lost+found}.
+   * tar separates the hard links of a FIFO or a device, so those are counted.
    */
   private static final String SUM =
-      "sum=$(%s -c --format=gnu --sort=name --mtime=@0 --anchored --exclude=./lost+found . | cksum)"
+      """
+      sum="$(%s -c --format=gnu --sort=name --mtime=@0 --anchored --exclude=./lost+found . | cksum)"
+      sum="$sum $(find . ! -type d ! -type f ! -type l ! -type s -links +1 -printf x | wc -c)"\
+      """
           .formatted(TAR);
 
   private static final String READ =
@@ -61,12 +65,13 @@ public final class VolumeArchive implements AutoCloseable {
   private static final String WRITE =
       """
       cd /volume
-      [ -z "$(find . -mindepth 1 ! -path ./lost+found -print -quit)" ] || { echo "$0"; exit 1; }
+      [ -z "$(find . -mindepth 1 ! -path ./lost+found -print -quit)" ] || {
+        echo "the target's plugin has data for it already, so the nodes may share it"; exit 1
+      }
       exec 3</pipe; echo open; %s -x -B %s <&3; cat <&3 >/dev/null
       sync -f . & %s; wait $!; echo sum $sum
       """
-          .formatted(TAR, ATTRIBUTES, SUM)
-          .replace("$0", "the target's plugin has data for it already, so the nodes may share it");
+          .formatted(TAR, ATTRIBUTES, SUM);
 
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int MAX_ERROR = 400;
