@@ -124,6 +124,12 @@ class ServiceMoveTest {
     assertEquals("403", fetch("n3", id, "private"));
     assertEquals("403", fetch("n3", "other", "wal"));
     assertEquals("403", fetch("n1", id, "wal"));
+    String inTar = "docker exec $(docker ps -q -f label=meshd-move) /bin/";
+    assertEquals("lo", cluster.sh("n3", inTar + "ls /sys/class/net"));
+    // /dev and /proc are the container's own, and end with it.
+    assertEquals(
+        "/dev\n/proc\n/volume",
+        cluster.sh("n3", inTar + "find / /etc/hosts -maxdepth 1 -writable ! -name pipe | sort"));
     MovedVolumes.kill(copying);
     moves.awaitUndone("store", "n2", "n3");
   }
