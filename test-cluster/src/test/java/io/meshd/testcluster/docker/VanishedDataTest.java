@@ -208,6 +208,8 @@ final class VanishedDataTest {
         "meshctl service update -q --force --replicas 0 %1$s && meshctl service scale -d %1$s=1"
             .formatted(name));
     awaitSays("meshctl service ps --no-trunc " + name, 0, "Rejected", reason);
+    cluster.sh("n1", "meshctl service move -d --no-copy %s n2".formatted(name));
+    awaitSays("meshctl exec %s echo runs".formatted(name), 0, "runs");
     cluster.sh("n1", "meshctl service rm " + name);
   }
 
