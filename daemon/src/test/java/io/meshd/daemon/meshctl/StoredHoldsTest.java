@@ -111,6 +111,47 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     assertEquals(WAITS, spread("db"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"--replicas 2", "--mount-add src=rows,dst=/rows,readonly"})
+  void serviceThatIsCreatedAgainIsHeldBeforeItsFirstStart(String edit) {
+    givenOnHost2("db", VOLUME, "");
+    meshctl("service rm db");
+    drainHost2();
+    givenService("db", VOLUME, "");
+    change(edit);
+    assertTrue(error("db").contains("waiting for node host2"), error("db"));
+  }
+
+  @Test
+  void serviceThatIsCreatedAgainWaitsIfItsSourcesAreOnTwoNodes() {
+    String first = "--mount type=bind,src=/first,dst=/first";
+    String second = "--mount type=bind,src=/second,dst=/second";
+    givenOnHost2("db", first, "");
+    meshctl("service rm db");
+    givenService("db", second + " --constraint node.hostname==host3", "");
+    meshctl("service rm db");
+    givenService("db", first + " " + second, "");
+    assertEquals(WAITS, spread("db"));
+    assertTrue(error("db").contains("/second stayed on host3"), error("db"));
+  }
+
+  @Test
+  void waitingTaskKeepsItsHoldUntilTheUpdateReachesIt() {
+    givenOnHost2("db", VOLUME, "");
+    drainHost2();
+    change("--replicas 2");
+    change("--update-delay 10m --mount-rm /rows");
+    assertEquals(
+        List.of(),
+        simulation.tasks(
+            task ->
+                task.slot() == 1
+                    && task.nodeId().matches("n[13]")
+                    && task.spec().toString().contains("rows")));
+    pass(900);
+    assertEquals(2, running("db").size());
+  }
+
   @Test
   void disposableDataFreesAHeldSlot() {
     givenOnHost2("db", VOLUME, "");

@@ -50,7 +50,7 @@ final class SlotPlacement {
   NodePicker.Choice pick(Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
     TaskRecord model = model(slot);
     ServiceRecord version = model == null ? service : service.asOf(model);
-    SlotHold hold = homes.of(slot, version);
+    SlotHold hold = holdOf(slot, version, task);
     // Beside an old task, as with start-first, a slot that is not held avoids a second writer.
     boolean alone = slot.live.stream().allMatch(other -> other.nodeId().isEmpty());
     NodePicker.Choice choice = null;
@@ -71,6 +71,20 @@ final class SlotPlacement {
       picker.watchEverything(); // a writer of its volume may appear
     }
     return choice;
+  }
+
+  /** A task that waits since before an update still mounts the sources of its own spec. */
+  private SlotHold holdOf(Slot slot, ServiceRecord version, Services.TaskSpec task) {
+    return slot.live.stream()
+        .filter(one -> one.nodeId().isEmpty() && one.spec().equals(task))
+        .filter(
+            _ ->
+                !ServiceSpecs.mounts(task)
+                    .equals(ServiceSpecs.mounts(version.spec().taskTemplate())))
+        .map(outdated -> homes.of(slot, service.asOf(outdated)))
+        .filter(SlotHold::held)
+        .findFirst()
+        .orElseGet(() -> homes.of(slot, version));
   }
 
   private NodePicker.Choice pickWithData(

@@ -105,7 +105,9 @@ final class VolumeHomes {
 
   /** {@code version}: the service with the spec that the slot's next task gets. */
   SlotHold of(Slot slot, ServiceRecord version) {
-    if (!applies && !service.moves().containsKey(slot.number)) {
+    if (!applies
+        && !LocalVolumes.areTracked(version)
+        && !service.moves().containsKey(slot.number)) {
       return SlotHold.NO_DATA;
     }
     SlotHold found =

@@ -79,6 +79,10 @@ public record OwnSources(ServiceRecord service, long slot) {
           MountData.LOCAL.matches(word)
               ? SourceKind.VOLUME
               : ApiEnum.find(SourceKind.values(), word);
+      if (home.mounts() == null) {
+        // The slot has come to data that was there before it, as after its service's removal.
+        kind = SlotSource.isStorage(mount) ? SourceKind.of(mount) : null;
+      }
       if (kind != null && !SlotSource.canHold(mount, kind)) {
         own.remove(source, home.nodeId());
       } else if (kind != null

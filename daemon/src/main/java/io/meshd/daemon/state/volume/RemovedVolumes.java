@@ -84,8 +84,13 @@ public final class RemovedVolumes {
     state.nodes().values().forEach(node -> of(node).forEach(one -> byKey.put(one.key, one)));
   }
 
-  /** The home that the slot had with one of its sources, or null. */
+  /**
+   * The home that the slot had with the first of its known sources, or null. A further one on
+   * another node counts as left behind.
+   */
   @Nullable VolumeHome find(ServiceRecord service, long slot) {
+    VolumeHome found = null;
+    Map<String, String> elsewhere = new TreeMap<>();
     for (SlotSource source :
         byKey.isEmpty() ? List.<SlotSource>of() : SlotSource.of(service, slot, null)) {
       String gone = goneKey(source.nameOn(service, slot, null));
@@ -93,11 +98,17 @@ public final class RemovedVolumes {
           homes(slotKey(service, slot, source.mount())).stream()
               .filter(home -> byKey.get(gone).stream().noneMatch(one -> one.isOn(home.nodeId())))
               .toList();
-      if (!homes.isEmpty()) {
-        return homes.getFirst();
+      if (homes.isEmpty()) {
+        continue;
+      }
+      String nodeId = homes.getFirst().nodeId();
+      if (found == null) {
+        found = homes.getFirst();
+      } else if (source.own() && source.writable() && !nodeId.equals(found.nodeId())) {
+        elsewhere.put(String.valueOf(source.mount().source()), nodeId);
       }
     }
-    return null;
+    return found == null ? null : found.withOwn(elsewhere);
   }
 
   /** Whether a removed service has last written to that volume on that node. */
