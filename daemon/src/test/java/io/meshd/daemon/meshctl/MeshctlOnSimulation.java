@@ -14,6 +14,7 @@ import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.Authority;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
@@ -68,14 +70,27 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   MeshctlOnSimulation(long seed) {
 
-    super(TestCluster.of(3, AUTHORITY));
-    machine.engines();
+    this(seed, CommandFormat.CURRENT);
+  }
+
+  /** With nodes that know log formats up to that one. */
+  MeshctlOnSimulation(long seed, int logFormat) {
+    super(TestCluster.of(0, AUTHORITY));
+    for (int number = 1; number <= 3; number++) {
+      machine.node(number, Map.of("meshd.log-format", "" + logFormat));
+    }
+    machine.state().nodes().keySet().forEach(id -> machine.describe(id, engineLabels(logFormat)));
     random = new Random(seed);
     simulation =
         new Simulation(machine, number -> id(seed + "/" + number), () -> millisBetween(50, 300));
     simulation.allowsRefusals = true;
     leader = new SimulatedSwarm(machine, simulation, () -> millisBetween(1, 10));
     clock = new VirtualClock(simulation, machine);
+  }
+
+  /** Those of a node with a Docker Engine. */
+  static Map<String, String> engineLabels(int logFormat) {
+    return Map.of("meshd.log-format", "" + logFormat, NodeRecord.DOCKER, "1.47");
   }
 
   private Duration millisBetween(long least, long most) {

@@ -1,74 +1,125 @@
 package io.meshd.daemon.meshctl;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
-import java.util.Comparator;
-import java.util.HashMap;
+import io.meshd.api.Json;
+import io.meshd.daemon.state.ClusterState;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The disks of simulated nodes, which know only which version of a volume's or a directory's bytes
- * each host has. Hosts keep their disks when they leave the cluster and join again.
+ * The disks of simulated nodes, which know only which writes each host's copy of a source contains.
+ * Hosts keep their disks when they leave the cluster and join again.
  */
 final class ModelDisks {
-  private static final int PARTIAL = -1;
+  /** {@code moveId}: of the move that has created it, or empty. */
+  private record Copy(Set<Integer> writes, String moveId) {}
 
   /** By source and hostname. */
-  private final Table<String, String, Integer> versions = HashBasedTable.create();
+  private final Table<String, String, Copy> copies = HashBasedTable.create();
 
-  private final Map<String, Integer> newest = new HashMap<>();
+  private int lastWrite;
 
-  /** The copies that a person has made or chosen. */
-  private final Set<List<String>> chosen = new HashSet<>();
+  /** Whether a move's copy ends halfway. */
+  boolean copiesFail;
 
-  /** Whether the host has the newest bytes, or nobody has written any. */
-  boolean isCurrent(String source, String host) {
-    return !newest.containsKey(source) || newest.get(source).equals(versions.get(source, host));
+  /** The number of moves that have copied everything. */
+  int finishedCopies;
+
+  /** Creates the source if it is missing, as a task's start does. */
+  void create(String source, String host) {
+    copies.row(source).putIfAbsent(host, new Copy(new HashSet<>(), ""));
   }
 
-  boolean has(String source, String host) {
-    return versions.contains(source, host);
+  /** Returns a number that identifies this write. */
+  int write(String source, String host) {
+    create(source, host);
+    writes(source, host).add(++lastWrite);
+    return lastWrite;
   }
 
-  boolean isChosen(String source, String host) {
-    return chosen.contains(List.of(source, host));
+  boolean contains(String source, String host, int write) {
+    return writes(source, host).contains(write);
   }
 
-  void write(String source, String host) {
-    versions.put(source, host, newest.merge(source, 1, Integer::sum));
-    chosen.remove(List.of(source, host));
+  boolean isOnSeveralHosts(String source) {
+    return copies.row(source).size() > 1;
   }
 
-  /** A person accepts whatever the host has, or copies something there by hand. */
-  void choose(String source, String host, boolean withContent) {
-    chosen.add(List.of(source, host));
-    if (withContent) {
-      versions.put(source, host, 0);
+  private Set<Integer> writes(String source, String host) {
+    Copy copy = copies.get(source, host);
+    return copy == null ? new HashSet<>() : copy.writes;
+  }
+
+  /** Copies by hand, and overwrites nothing. */
+  void copy(String source, String from, String to) {
+    copies.row(source).putIfAbsent(to, new Copy(new HashSet<>(writes(source, from)), ""));
+  }
+
+  void remove(String source, String host) {
+    copies.remove(source, host);
+  }
+
+  /** What the host responds to a call of a move, whose path has the request in its query. */
+  Object respond(ClusterState state, String host, String path, DataOracle oracle)
+      throws IOException {
+    String[] parts = path.split("\\?ask=", 2);
+    JsonNode request = Json.MAPPER.readTree(Base64.getUrlDecoder().decode(parts[1]));
+    String moveId = request.path("moveId").asText();
+    List<String> volumes = new ArrayList<>();
+    request.path("volumes").forEach(name -> volumes.add(name.asText()));
+    return switch (parts[0].substring(parts[0].lastIndexOf('/') + 1)) {
+      case "check" -> Map.of("usedBytes", 1, "spareBytes", 1);
+      case "volumes" -> volumes.stream().map(name -> inspect(name, host)).toList();
+      case "receive" -> receive(volumes, origin(state, moveId), host, moveId, oracle);
+      case "discard" -> {
+        copies.column(host).values().removeIf(copy -> copy.moveId.equals(moveId));
+        yield List.of();
+      }
+      default -> throw new IOException("unknown call " + parts[0]);
+    };
+  }
+
+  private Map<String, Object> inspect(String volume, String host) {
+    Copy copy = copies.get(volume, host);
+    return Map.of(
+        "name",
+        volume,
+        "exists",
+        copy != null,
+        "copyable",
+        true,
+        "moveId",
+        copy == null ? "" : copy.moveId,
+        "users",
+        List.of());
+  }
+
+  private static String origin(ClusterState state, String moveId) {
+    return state.services().values().stream()
+        .flatMap(service -> service.moves().values().stream())
+        .filter(move -> move.id().equals(moveId))
+        .map(move -> state.hostname(move.from()))
+        .findAny()
+        .orElseThrow();
+  }
+
+  private Map<String, String> receive(
+      List<String> volumes, String from, String to, String moveId, DataOracle oracle) {
+    for (String volume : volumes) {
+      Set<Integer> writes = copiesFail ? Set.of() : writes(volume, from);
+      copies.put(volume, to, new Copy(new HashSet<>(writes), moveId));
+      if (!copiesFail) {
+        oracle.copied(volume, from, to);
+      }
     }
-  }
-
-  void beginCopy(String source, String to) {
-    versions.put(source, to, PARTIAL);
-    chosen.remove(List.of(source, to));
-  }
-
-  void finishCopy(String source, String from, String to) {
-    versions.put(source, to, Objects.requireNonNullElse(versions.get(source, from), 0));
-    if (isChosen(source, from)) {
-      chosen.add(List.of(source, to));
-    }
-  }
-
-  /** The host with the newest bytes, or null. */
-  @Nullable String holder(String source) {
-    return versions.row(source).keySet().stream()
-        .filter(host -> newest.containsKey(source) && isCurrent(source, host))
-        .max(Comparator.naturalOrder())
-        .orElse(null);
+    finishedCopies += copiesFail ? 0 : 1;
+    return Map.of("Step", copiesFail ? "FAILED" : "DONE", "Volume", "", "Error", "disk error");
   }
 }

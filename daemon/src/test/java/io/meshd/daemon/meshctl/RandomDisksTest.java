@@ -3,392 +3,339 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.api.TaskState;
+import io.meshd.api.Containers;
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
-import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Constraint;
-import io.meshd.daemon.state.NodeCondition;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.VolumeHome;
-import io.meshd.daemon.state.format.Command;
+import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
-import java.util.Set;
-import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Gives each simulated node a disk, and checks among random events that no task starts on an empty,
- * old or partial copy of its data, unless a person has chosen that copy. Services without such data
- * must fail over immediately. {@code -Dmeshd.long=true} runs many more sequences.
+ * Gives each simulated node a disk, and lets the {@link DataOracle} check among random commands and
+ * failures that no slot starts without its data. Services without such data must fail over
+ * immediately, and in the end the advised commands must get everything running. The nodes begin as
+ * 0.9, and are upgraded at random steps. {@code -Dmeshd.long=true} runs many more sequences.
  */
-class RandomDisksTest extends MeshctlOnSimulation {
+class RandomDisksTest extends RandomNodes {
   private static final int STEPS = 80;
-  private static final List<String> HOSTS = List.of("host1", "host2", "host3");
+  private static final String UPDATE = "service update -d --no-resolve-image ";
+  private static final Pattern REMOVAL = Pattern.compile("meshctl volume rm --node (\\S+) ([^`]+)");
+  private static final Pattern NO_COPY =
+      Pattern.compile("meshctl service move --no-copy (\\S+)\\.(\\d+) ([^` ]+)`");
 
-  /**
-   * @param source what holds its slots, with # for the slot's number; null if nothing does
-   * @param script says what the nodes find, where the spec does not
-   */
-  private record Kind(
-      String name, String mount, int replicas, @Nullable String source, String script) {
-    boolean hasNamedVolume() {
-      return source != null && !source.startsWith("/");
-    }
-
-    String source(long slot) {
-      return Objects.requireNonNull(source).replace("#", "" + slot);
-    }
-  }
-
-  private static final List<Kind> KINDS =
-      List.of(
-          new Kind("volume", "src=a", 1, "a", ""),
-          new Kind("slots", "src=b{{.Task.Slot}}", 2, "b#", ""),
-          new Kind("plugin", "src=c", 1, "c", "data=plugin"),
-          new Kind("bind", "type=bind,src=/d", 1, "/d", ""),
-          new Kind("device", "src=e,volume-opt=type=ext4,volume-opt=device=/dev/e", 1, "/e", ""),
-          new Kind("gluster", "type=bind,src=/g", 1, null, "data=shared"),
-          new Kind("file", "type=bind,src=/h", 1, null, "data=no_data"),
-          new Kind("replicas", "type=bind,src=/i", 2, null, "data=shared"),
-          new Kind("nfs", "src=f,volume-opt=type=nfs", 1, null, ""),
-          new Kind("cache", "src=g --label io.meshd.disposable-data=true", 1, null, ""));
-
-  /** Jobs that use the volume of the first kind, by their names. */
+  /** Jobs that use the volume of {@link DiskKind#VOLUME}, by their names. */
   private static final Map<String, String> JOBS =
-      Map.of("job-backup", "src=a,readonly", "job-migrate", "src=a");
-
-  private final ModelDisks disks = new ModelDisks();
+      Map.of("job-backup", "src=a0,readonly", "job-migrate", "src=a0");
 
   /** The present name of each kind's service. */
-  private final Map<Kind, String> names = new HashMap<>();
+  private final Map<DiskKind, String> names = new HashMap<>();
 
-  /** The present node ID of each host. */
-  private final Map<String, String> ids = new HashMap<>();
+  /** Until when the tasks with these arguments crash. */
+  private final Map<List<String>, Instant> crashing = new HashMap<>();
 
-  private final Set<String> started = new HashSet<>();
-  private final List<String> violations = new ArrayList<>();
-  private final List<String> history = new ArrayList<>();
-  private Random random = new Random(0);
+  private List<DiskKind> kinds = List.of();
 
   static IntStream sequences() {
-    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 4);
+    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 7);
   }
 
   @ParameterizedTest
   @MethodSource("sequences")
-  void noTaskStartsWithoutItsDataUnlessAPersonHasChosenThat(int sequence) {
-    random = new Random(sequence);
-    HOSTS.forEach(host -> ids.put(host, host.replace("host", "n")));
-    machine.machine().subscribe(this::observe);
+  void noTaskStartsWithoutItsDataUnlessAPersonHasChosenThat(int sequence) throws IOException {
+    begin(sequence, STEPS / 4);
     simulation.scripts = this::script;
-
-    command("swarm update --task-history-limit " + (1 + random.nextInt(3)));
-    KINDS.forEach(kind -> create(kind, kind.name));
+    mustSucceed("swarm update --task-history-limit " + (1 + random.nextInt(3)));
+    kinds = DiskKind.ofSequence(sequence);
+    for (DiskKind kind : kinds) {
+      create(kind, kind.name(), "--mount " + kind.mountOf("/d", kind.source(), false));
+    }
     pass(30);
     for (int step = 0; step < STEPS; step++) {
-      // Half of the events concern the kinds with a named volume.
-      Kind kind = KINDS.get(random.nextInt(random.nextBoolean() ? 3 : KINDS.size()));
-      String host = HOSTS.get(random.nextInt(HOSTS.size()));
-      if (random.nextInt(3) == 0) {
-        disturbNode(host);
+      upgradeNodes(step);
+      // Most events are for the services with local data.
+      DiskKind kind = any(random.nextInt(5) == 0 ? kinds : kinds.subList(0, kinds.size() - 1));
+      if (random.nextInt(4) == 0) {
+        disturbNode(any(HOSTS));
       } else {
-        disturbService(kind, host);
+        disturbService(kind, any(HOSTS));
       }
-      int seconds = List.of(0, 1, 6, 30, 400).get(random.nextInt(5));
+      int seconds = any(List.of(0, 1, 6, 30, 30, 400));
       history.add("pass " + seconds);
       pass(seconds);
-      assertEquals(List.of(), violations, () -> String.join("\n", history));
+      assertNoViolation();
     }
     recover();
-    assertEquals(List.of(), violations, () -> String.join("\n", history));
+    assertNoViolation();
   }
 
-  private void command(String line) {
-    history.add(line);
-    meshctl(line);
-  }
-
-  private void create(Kind kind, String name) {
+  /** Each kind has an image of its own, because meshd refuses a second writer with the same. */
+  private void create(DiskKind kind, String name, String mounts) {
     names.put(kind, name);
-    command(
-        "service create -d --no-resolve-image --name %s --replicas %d --mount dst=/d,%s image"
-            .formatted(name, kind.replicas, kind.mount));
+    mustSucceed(
+        "service create -d --no-resolve-image --name %s --replicas %d %s %s"
+            .formatted(name, kind.replicas(), mounts, kind.name()));
   }
 
-  private ServiceRecord service(Kind kind) {
+  private ServiceRecord service(DiskKind kind) {
     return machine.service(Objects.requireNonNull(names.get(kind)));
   }
 
-  private NodeRecord node(String host) {
-    return Objects.requireNonNull(machine.state().nodes().get(ids.get(host)));
+  /** Only an update of a service with local data may be refused. */
+  private void update(DiskKind kind, String flags) {
+    MeshctlResult result = command(UPDATE + flags + " " + names.get(kind));
+    assertTrue(kind.local() || result.exitCode() == 0, result::toString);
   }
 
-  private void update(Kind kind, String flags) {
-    command("service update -d --no-resolve-image %s %s".formatted(flags, names.get(kind)));
-  }
-
-  private void disturbService(Kind kind, String host) {
+  /** 0.9 lost a hold by more replicas and by other mounts, so those come after the upgrade. */
+  private void disturbService(DiskKind kind, String host) throws IOException {
     String name = service(kind).name();
-    boolean held = kind.source != null;
-    switch (random.nextInt(13)) {
+    switch (random.nextInt(22)) {
       case 0 -> update(kind, "--args v" + random.nextInt(9));
-      case 1 -> update(kind, held ? "--reserve-cpu " + 1000 * random.nextInt(2) : "--force");
-      case 2 -> history.add(run("service rollback -d " + name).toString());
-      case 3 -> update(kind, "--replicas " + random.nextInt(kind.replicas + 1));
-      case 4 -> crash(task -> task.serviceName().equals(name) && isReady(task.nodeId()));
-      case 5, 6 -> recreate(kind);
-      case 7 -> update(kind, "--force --update-order start-first --rollback-order start-first");
-      case 8, 9 -> constrain(kind, held ? randomConstraint(host) : "");
-      case 10 -> runJob(random.nextBoolean() ? "job-backup" : "job-migrate");
-      case 11 -> copyByHand(kind, host);
+      case 1 -> update(kind, kind.local() ? "--reserve-cpu " + any(List.of(0, 1000)) : "--force");
+      case 2, 3 -> command("service rollback -d " + name);
+      case 4, 5, 6 ->
+          command(
+              "service scale -d %s=%d"
+                  .formatted(name, random.nextInt(kind.replicas() + (upgraded() ? 3 : 1))));
+      case 7 -> crash(task -> task.serviceName().equals(name) && isReady(task.nodeId()));
+      case 8 -> recreate(kind);
+      case 9 -> update(kind, "--force --update-order start-first --rollback-order start-first");
+      case 10, 11 -> update(kind, constraintFlags(kind, kind.local() ? anyConstraint(host) : ""));
+      case 12 -> runJob(kind, any(List.of("job-backup", "job-migrate")));
+      case 13 -> copyByHand(kind, host);
+      case 14, 15, 16 -> update(kind, mountFlags(kind));
+      case 17 -> failUpdate(kind);
       default -> move(kind, host);
     }
   }
 
-  private String randomConstraint(String host) {
-    return List.of("", "node.hostname==" + host, "node.hostname!=" + host, "node.labels.db==yes")
-        .get(random.nextInt(4));
+  private String anyConstraint(String host) {
+    return any(
+        List.of(
+            "",
+            "",
+            "node.hostname==" + host,
+            "node.id==" + node(host).id(),
+            "node.hostname!=" + host,
+            "node.labels.db==yes",
+            "node.role==manager",
+            "node.role==worker"));
   }
 
-  private void constrain(Kind kind, String constraint) {
-    String removals =
-        Constraint.of(service(kind).spec().taskTemplate()).stream()
-            .filter(old -> !old.equals(constraint))
-            .map(old -> "--constraint-rm " + old + " ")
-            .collect(Collectors.joining());
-    update(kind, removals + (constraint.isEmpty() ? "" : "--constraint-add " + constraint));
+  /** Replaces the service's constraints by this one, or by none. */
+  private String constraintFlags(DiskKind kind, String constraint) {
+    Services.Placement placement = service(kind).spec().taskTemplate().placement();
+    List<String> old = placement == null ? null : placement.constraints();
+    return Objects.requireNonNullElse(old, List.<String>of()).stream()
+            .filter(one -> !one.equals(constraint))
+            .map(one -> "--constraint-rm " + one + " ")
+            .collect(Collectors.joining())
+        + (constraint.isEmpty() ? "" : "--constraint-add " + constraint);
   }
 
-  private void recreate(Kind kind) {
+  /** Replaces, adds or removes one of two mounts, whose source or flag may be all that changes. */
+  private String mountFlags(DiskKind kind) {
+    if (!kind.local() || !upgraded()) {
+      return "--force";
+    }
+    String target = any(List.of("/d", "/d", "/d", "/e"));
+    return random.nextInt(6) == 0
+        ? "--mount-rm " + any(List.of("/d", "/e"))
+        : "--mount-add " + kind.mountOf(target, any(kind.sources()), random.nextInt(3) == 0);
+  }
+
+  /** An update whose tasks crash for a minute, so that the leader rolls it back. */
+  private void failUpdate(DiskKind kind) {
+    String version = "v" + history.size();
+    crashing.put(List.of(version), simulation.now().plusSeconds(60));
+    update(
+        kind,
+        "--update-failure-action rollback --update-monitor 30s --args %s %s"
+            .formatted(version, mountFlags(kind)));
+  }
+
+  private void recreate(DiskKind kind) {
     ServiceRecord old = service(kind);
-    command("service rm " + old.name());
-    boolean renames = kind.hasNamedVolume() && kind.replicas == 1;
-    create(kind, kind.name + (renames ? "-" + random.nextInt(3) : ""));
+    StringBuilder mounts = new StringBuilder();
+    for (Containers.Mount mount : ServiceSpecs.mounts(old.spec().taskTemplate())) {
+      String target = String.valueOf(mount.target());
+      mounts.append(" --mount ").append(kind.mountOf(target, "" + mount.source(), false));
+    }
+    mustSucceed("service rm " + old.name());
+    oracle.removed(old);
+    boolean renames = kind.hasNamedVolume() && kind.replicas() == 1;
+    create(kind, kind.name() + (renames ? "-" + random.nextInt(3) : ""), mounts.toString());
   }
 
-  private void runJob(String name) {
+  private void runJob(DiskKind kind, String name) {
+    if (!kind.equals(DiskKind.VOLUME)) {
+      return;
+    }
     boolean exists =
         machine.state().services().values().stream().anyMatch(one -> one.name().equals(name));
     if (exists && random.nextInt(3) == 0) {
-      command("service rm " + name);
+      mustSucceed("service rm " + name);
       exists = false;
     }
     command(
         exists
             ? "service update -d --force " + name
-            : "service create -d --no-resolve-image --mode replicated-job --name %s --mount dst=/d,%s image"
+            : "service create -d --no-resolve-image --mode replicated-job --name %s --mount dst=/d,%s job"
                 .formatted(name, JOBS.get(name)));
   }
 
-  /** As an operator does before a new constraint. The bytes are as old as that copy. */
-  private void copyByHand(Kind kind, String host) {
-    if (kind.source != null && !disks.has(kind.source(1), host)) {
-      history.add("copy %s to %s by hand".formatted(kind.source(1), host));
-      disks.choose(kind.source(1), host, true);
-    }
+  /** Nobody tells meshd of this copy, and the next write makes it an old one. */
+  private void copyByHand(DiskKind kind, String host) {
+    String source = DiskKind.filled(any(kind.sources()), 1);
+    history.add("copy %s of %s to %s by hand".formatted(source, names.get(kind), host));
+    disks.copy(source, oracle.lastHost(kind, source, host), host);
   }
 
-  /** Begins a move of the first slot, or ends the one that is copying. */
-  private void move(Kind kind, String host) {
+  private void move(DiskKind kind, String host) throws IOException {
+    long slot = random.nextInt(3) == 0 ? 2 : 1;
     ServiceRecord service = service(kind);
-    VolumeHome home = service.homes().get(1L);
-    SlotMove move = service.moves().get(1L);
-    if (move != null) {
-      endMove(service, move, random.nextInt(3) == 0);
-    } else if (kind.source != null && home != null && !home.nodeId().equals(ids.get(host))) {
-      boolean copies = kind.hasNamedVolume() && isReady(home.nodeId()) && random.nextInt(4) > 0;
-      if (copies) {
-        disks.beginCopy(kind.source(1), host);
-      } else {
-        disks.choose(kind.source(1), host, false);
+    slot = Math.min(slot, Math.max(1, ServiceSpecs.replicas(service.spec())));
+    String name = service.name() + "." + slot;
+    if (service.moves().containsKey(slot) && random.nextBoolean()) {
+      command("service move -d --cancel " + name);
+    } else if (!kind.hasNamedVolume() || random.nextInt(3) == 0) {
+      var _ = moveWithoutCopy(kind, slot, host, random.nextInt(4) == 0);
+    } else {
+      for (String source : kind.sources()) {
+        String volume = DiskKind.filled(source, slot);
+        // A move overwrites nothing, so a person often clears the way.
+        if (random.nextInt(4) > 0 && !oracle.isNeeded(volume, host)) {
+          disks.remove(volume, host);
+        }
       }
-      beginMove(service, 1, host, copies ? List.of(kind.source(1)) : List.of());
+      moveWithCopy(name, host);
     }
   }
 
-  private void beginMove(ServiceRecord service, long slot, String host, List<String> volumes) {
-    history.add("move %s.%d to %s with %s".formatted(service.name(), slot, host, volumes));
-    VolumeHome home = service.homes().get(slot);
-    SlotMove move =
-        new SlotMove(
-            "move" + history.size(),
-            home == null ? "" : home.nodeId(),
-            node(host).id(),
-            volumes,
-            volumes.isEmpty() ? SlotMove.Phase.DONE : SlotMove.Phase.COPYING,
-            simulation.at());
-    machine.done(new Command.BeginMove(simulation.at(), service.id(), slot, move));
-    pass(5);
-  }
-
-  private void endMove(ServiceRecord service, SlotMove move, boolean cancel) {
-    if (move.phase() != SlotMove.Phase.COPYING) {
+  /** The copy may fail, or meshctl may be killed before it. Any advice to remove one is taken. */
+  private void moveWithCopy(String slot, String host) throws IOException {
+    if (random.nextInt(6) == 0) {
+      String path = Paths.SLOT.replace("{id}", slot) + "move";
+      int status = call("POST", path, "{\"Node\":\"%s\"}".formatted(host)).status();
+      history.add("killed service move %s %s: %d".formatted(slot, host, status));
       return;
     }
-    boolean finishes = !cancel && isReady(move.from()) && isReady(move.to());
-    history.add((finishes ? "finish " : "cancel ") + move);
-    if (finishes) {
-      ClusterState state = machine.state();
-      disks.finishCopy(
-          move.volumes().getFirst(), state.hostname(move.from()), state.hostname(move.to()));
-    }
-    machine.done(new Command.EndMove(simulation.at(), service.id(), 1, move.id(), !finishes));
-    pass(5);
-  }
-
-  private void disturbNode(String host) {
-    String id = node(host).id();
-    switch (random.nextInt(10)) {
-      case 0 -> command("node update --availability drain " + id);
-      case 1 -> command("node update --availability pause " + id);
-      case 2 -> cutPower(host, null);
-      case 3 -> rejoin(host);
-      case 4 ->
-          command(
-              "node update --label-add db=%s %s"
-                  .formatted(random.nextBoolean() ? "yes" : "no", id));
-      case 5 -> {
-        history.add("new leader");
-        simulation.newLeader();
-      }
-      default -> boot(host);
-    }
-  }
-
-  private boolean isReady(String nodeId) {
-    NodeRecord node = machine.state().nodes().get(nodeId);
-    return node != null && node.status() == NodeRecord.NodeState.READY;
-  }
-
-  private void crash(Predicate<TaskRecord> which) {
-    for (TaskRecord task : simulation.tasks(which.and(one -> one.status().started()))) {
-      history.add("crash " + task.name());
-      machine.report(simulation.at(), TaskState.FAILED, task.id());
-    }
-  }
-
-  /** Tasks without data on the disk must run elsewhere as soon as on Swarm. */
-  private void cutPower(String host, @Nullable String message) {
-    String id = node(host).id();
-    history.add("lose " + id);
-    List<TaskRecord> stateless =
-        simulation.tasks(
-            task ->
-                isReady(id) && task.nodeId().equals(id) && task.running() && source(task) == null);
-    machine.done(
-        new Command.SetNodeStatus(simulation.at(), id, NodeRecord.NodeState.DOWN, message));
-    pass(2);
-    boolean hasNode = HOSTS.stream().map(this::node).anyMatch(n -> isReady(n.id()) && n.active());
-    for (TaskRecord lost : hasNode ? stateless : List.<TaskRecord>of()) {
-      if (simulation
-          .tasks(task -> task.sharesSlotWith(lost) && task.running() && !task.nodeId().equals(id))
-          .isEmpty()) {
-        violations.add(lost.name() + " does not fail over");
+    disks.copiesFail = random.nextInt(6) == 0;
+    MeshctlResult result =
+        command("service move %s %s %s".formatted(any(List.of("-d", "-q")), slot, host));
+    for (MatchResult advice : REMOVAL.matcher(result.out() + result.err()).results().toList()) {
+      history.add("  %s: %s".formatted(slot, advice.group()));
+      for (String volume : advice.group(2).split(" ", -1)) {
+        disks.remove(volume, advice.group(1));
       }
     }
   }
 
-  private void boot(String host) {
-    String id = node(host).id();
-    if (!isReady(id)) {
-      history.add("boot " + id);
-      crash(task -> task.nodeId().equals(id));
-      machine.done(
-          new Command.SetNodeStatus(simulation.at(), id, NodeRecord.NodeState.READY, null));
+  /** {@code --all} chooses for each service that shares a source with the slot. */
+  private boolean moveWithoutCopy(DiskKind kind, long slot, String host, boolean all) {
+    List<Runnable> withdrawals = new ArrayList<>();
+    for (DiskKind other : kinds) {
+      if (other.equals(kind) || (all && other.source().equals(kind.source()))) {
+        withdrawals.add(oracle.choose(other, slot, host));
+      }
     }
-    command("node update --availability active " + id);
+    String line = "service move -d --no-copy %s %s.%d %s";
+    if (command(line.formatted(all ? "--all" : "", names.get(kind), slot, host)).exitCode() != 0) {
+      withdrawals.forEach(Runnable::run);
+      return false;
+    }
+    return true;
   }
 
-  /** A worker leaves, and joins again with another ID. Its old record may be removed. */
-  private void rejoin(String host) {
-    NodeRecord old = node(host);
-    if (old.manager()) {
-      return;
-    }
-    cutPower(host, NodeCondition.LEFT.text());
-    crash(task -> task.nodeId().equals(old.id()));
-    if (random.nextBoolean()) {
-      command("node rm " + old.id());
-    }
-    String id = "r" + history.size() + host;
-    ids.put(host, id);
-    machine.done(
-        new Command.UpsertNode(
-            simulation.at(), id, old.spec(), old.description(), old.vtep(), old.controlAddress()));
-    boot(host);
-  }
-
-  /** Repairs the nodes, and chooses the newest data for each slot that still waits. */
+  /** Repairs the nodes and the specs, and takes the advice of each slot that still waits. */
   private void recover() {
     HOSTS.forEach(this::boot);
-    for (Kind kind : KINDS) {
-      ServiceRecord service = service(kind);
-      service.moves().values().forEach(move -> endMove(service, move, true));
-      constrain(kind, "");
-      update(kind, "--reserve-cpu 0 --force --replicas " + kind.replicas);
+    for (DiskKind kind : kinds) {
+      String name = service(kind).name();
+      for (long slot : service(kind).moves().keySet()) {
+        command("service move -d --cancel %s.%d".formatted(name, slot));
+      }
+      String repair =
+          UPDATE
+              + "%s --reserve-cpu 0 --force --update-failure-action continue --replicas %d %s"
+                  .formatted(constraintFlags(kind, ""), kind.replicas(), name);
+      for (int refusals = 0; refusals <= kind.replicas(); refusals++) {
+        MeshctlResult result = command(repair);
+        if (result.exitCode() == 0) {
+          break;
+        }
+        takeAdvice(kind, result.err());
+      }
     }
     pass(600);
-    for (Kind kind : KINDS) {
+    for (DiskKind kind : kinds) {
       String name = service(kind).name();
-      for (TaskRecord task :
-          simulation.tasks(one -> one.serviceName().equals(name) && one.wanted())) {
-        if (task.nodeId().isEmpty()) {
-          assertTrue(String.valueOf(task.status().err()).contains("--no-copy"), task::toString);
-          String source = kind.source(task.slot());
-          String host = Objects.requireNonNullElse(disks.holder(source), "host1");
-          beginMove(service(kind), task.slot(), host, List.of());
+      for (int round = 0; round < kind.replicas(); round++) {
+        List<TaskRecord> waiting =
+            simulation.tasks(
+                one -> one.serviceName().equals(name) && one.wanted() && one.nodeId().isEmpty());
+        if (!waiting.isEmpty()) {
+          takeAdvice(kind, String.valueOf(waiting.getFirst().status().err()));
         }
       }
-      pass(60);
-      assertEquals(kind.replicas, running(name).size(), () -> kind + " " + history);
+      assertEquals(kind.replicas(), running(name).size(), () -> report(name + " does not run"));
     }
   }
 
-  private static Kind kindOf(TaskRecord task) {
-    return KINDS.stream()
-        .filter(kind -> task.serviceName().startsWith(kind.name))
-        .findFirst()
-        .orElse(KINDS.getFirst());
+  /** Runs a message's last {@code --no-copy}. If the node is open, it takes the data's. */
+  private void takeAdvice(DiskKind kind, String message) {
+    history.add("  %s: %s".formatted(names.get(kind), message));
+    List<MatchResult> all = NO_COPY.matcher(message).results().toList();
+    assertTrue(!all.isEmpty(), () -> report(names.get(kind) + " gets no advice"));
+    long slot = Long.parseLong(all.getLast().group(2));
+    String host =
+        all.getLast()
+            .group(3)
+            .replace("NODE", oracle.lastHost(kind, DiskKind.filled(kind.source(), slot), "host1"));
+    assertTrue(
+        moveWithoutCopy(kind, slot, host, false) || moveWithoutCopy(kind, slot, host, true),
+        () -> report(names.get(kind) + " cannot take the advice"));
+    pass(60);
   }
 
-  private static @Nullable String source(TaskRecord task) {
-    Kind kind = kindOf(task);
-    return kind.source == null ? null : kind.source(task.slot());
-  }
-
+  /** A node of 0.9 reports a file as no data, and so does any node to a manager of 0.9. */
   private TaskScript script(TaskRecord task) {
-    return TaskScript.parse(task.jobIteration() == null ? kindOf(task).script : "run=1s");
-  }
-
-  /** Each task of a service writes to its node's disk as soon as it runs. Jobs only check it. */
-  private void observe(ClusterState state) {
-    for (TaskRecord task : state.tasks().values()) {
-      String source = source(task);
-      if (source != null && task.status().started() && started.add(task.id())) {
-        String host = state.hostname(task.nodeId());
-        history.add("  %s starts on %s".formatted(task.name(), host));
-        if (!disks.isCurrent(source, host) && !disks.isChosen(source, host)) {
-          violations.add(
-              "%s starts on %s, but its data is on %s"
-                  .formatted(task.name(), host, disks.holder(source)));
-        }
-        if (task.jobIteration() == null) {
-          disks.write(source, host);
-        }
-      }
+    DiskKind kind = DiskKind.of(task.serviceName());
+    String found = kind.found();
+    if (found.equals("file") && !(upgraded() && isUpgraded(task.nodeId()))) {
+      found = "no_data";
+    } else if (found.equals("file") && !task.status().started()) {
+      oracle.withReportedFile.add(task.id());
     }
+    Instant fixed = crashing.getOrDefault(task.spec().containerSpec().args(), Instant.MIN);
+    TaskScript plain =
+        TaskScript.parse(
+            task.jobIteration() != null
+                ? "run=1s"
+                : simulation.now().isBefore(fixed) ? "run=10s exit=1" : "");
+    List<String> mounts = Collections.nCopies(ServiceSpecs.mounts(task.spec()).size(), found);
+    return new TaskScript(
+        false,
+        plain.start(),
+        plain.run(),
+        plain.exitCode(),
+        plain.stop(),
+        plain.unhealthy(),
+        mounts.isEmpty() ? null : mounts);
   }
 }
