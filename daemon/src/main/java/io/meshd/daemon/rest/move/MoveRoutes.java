@@ -1,6 +1,5 @@
 package io.meshd.daemon.rest.move;
 
-import io.meshd.daemon.rest.source.RecordedSources;
 import io.meshd.api.Json;
 import io.meshd.api.Moves;
 import io.meshd.api.Paths;
@@ -14,6 +13,7 @@ import io.meshd.daemon.cluster.control.StreamedResponse;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.rest.source.RecordedSources;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;

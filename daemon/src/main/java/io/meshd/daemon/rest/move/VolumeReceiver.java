@@ -136,7 +136,8 @@ final class VolumeReceiver {
 
   private static void requireEqual(String expected, @Nullable String found) throws IOException {
     if (!expected.equals(found)) {
-      throw new IOException("the copy differs from the original in its files, links, owners or modes");
+      throw new IOException(
+          "the copy differs from the original in its files, links, owners or modes");
     }
   }
 
