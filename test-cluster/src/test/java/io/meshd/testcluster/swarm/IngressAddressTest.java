@@ -35,6 +35,7 @@ class IngressAddressTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final String CLIENT = "10.99.0.254";
   private static final String LAN_HOST = "10.0.0.77";
+  private static final String LAN_HOST_WITH_NODE_ADDRESS = "10.0.0.2";
   private static final String ON_INGRESS = "10[.]0[.]0[.][0-9]+";
 
   private final Cluster cluster =
@@ -46,6 +47,7 @@ class IngressAddressTest {
     cluster.createNetwork("net", "--subnet", "10.8.0.0/24");
     cluster.createNetwork("closed", "--subnet", "10.9.0.0/24", "--internal", "--opt", "encrypted");
     cluster.sh("client", "ip addr add " + LAN_HOST + "/32 dev eth0");
+    cluster.sh("client", "ip addr add " + LAN_HOST_WITH_NODE_ADDRESS + "/32 dev eth0");
     NODES.forEach(node -> cluster.sh(node, "ip route add 10.0.0.0/24 via " + CLIENT));
   }
 
@@ -146,6 +148,7 @@ class IngressAddressTest {
             });
     assertEquals(Set.of(Cluster.address(task.node())), Set.copyOf(Files.readAllLines(received)));
     services.ping(task, 1, LAN_HOST);
+    services.ping(task, 1, LAN_HOST_WITH_NODE_ADDRESS);
     lan.descendants().forEach(ProcessHandle::destroy);
     lan.destroy();
     services.remove("relay");

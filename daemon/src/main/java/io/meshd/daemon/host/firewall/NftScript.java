@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A script for {@code nft -f}, applied as one transaction. */
@@ -27,6 +28,11 @@ public record NftScript(String text) {
   public static NftScript removeTable(String family, String name) {
     String table = "table " + family + " " + name;
     return new NftScript("add " + table + "\ndelete " + table + "\n");
+  }
+
+  /** An anonymous set, which must not be empty. */
+  public static String braces(List<?> elements) {
+    return elements.stream().map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
   }
 
   /**

@@ -1,15 +1,19 @@
 package io.meshd.daemon.host.firewall;
 
+import static io.meshd.daemon.host.firewall.NftScript.braces;
+
 import io.meshd.daemon.host.link.ReplyRoutes;
 import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
 import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.host.socket.RemoteAddresses;
+import io.meshd.daemon.host.socket.RemoteAddresses.Flow;
 import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +26,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A UDP server on an unbound socket sends replies like its own datagrams, from the address of
  *       its default route. So the table remembers each client's address and port, and gives the
  *       datagrams to those the overlay address as their source. A socket that the server connects
- *       to a client gets the egress address, so the client's datagrams get that as their
+ *       to a client gets that address for good, so the client's datagrams get it as their
  *       destination.
  *   <li>Replies on connections that the task passes on by destination NAT, as a nested Engine or a
  *       VPN gateway does, get the overlay address only after they are routed.
@@ -30,12 +34,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param device the index of the overlay's interface
  * @param translated whether replies through the task's NAT need a mark
- * @param egress the task's IPv4 egress address; null if it has none
+ * @param sources the IPv4 addresses of the task's default routes
  */
-public record ReplyMarks(
-    ReplyRoutes routes, int device, boolean translated, @Nullable String egress) {
+public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, List<String> sources) {
   private static final Logger LOG = LoggerFactory.getLogger(ReplyMarks.class);
   private static final String NAME = "meshd_replies";
+
+  /** Bounds the script of {@link #rememberTrackedClients}, and leaves space for new clients. */
+  private static final int MOST_TRACKED = 50_000;
 
   /**
    * The clients of one address family. {@code known} outlasts the longest idle time of a UDP
@@ -50,9 +56,9 @@ public record ReplyMarks(
   private static final String UDP =
       """
       chain remember_$ip {
-        update @known_$ip { $ip saddr . udp sport . udp dport }
-        update @recent_$ip { $ip saddr . udp sport . udp dport }
         $connected
+        $delivered update @known_$ip { $ip saddr . udp sport . udp dport }
+        $delivered update @recent_$ip { $ip saddr . udp sport . udp dport }
       }
       chain requests_$ip {
         type filter hook input priority 1000; policy accept;
@@ -78,16 +84,22 @@ public record ReplyMarks(
           + " meta l4proto udp ct original proto-dst $ports goto remember_$ip";
 
   /**
-   * Tries the egress address, unless a socket is bound or connected on the overlay address. Over
-   * IPv6 the kernel would find the checksum of a reassembled datagram wrong afterwards.
+   * Tries each default source, unless a socket is bound or connected on the overlay address. Only a
+   * client that has reached a socket there gets this far, so a server that is bound to a tunnel's
+   * address stays closed to the port. Over IPv6 this would lose fragmented datagrams: the kernel
+   * either cannot reassemble them afterwards, or finds their checksum wrong.
    */
   private static final String CONNECTED =
       """
-      ip daddr != $address accept
-      socket wildcard 0 accept
-      ip daddr set $egress socket wildcard 0 accept
-      ip daddr set $address
+      chain connected_$ip {
+        socket wildcard 0 return
+        $tries
+        $ip daddr set $address
+      }
       """;
+
+  private static final String TO_CONNECTED =
+      "$ip daddr $address $ip saddr . udp sport . udp dport @known_$ip jump connected_$ip";
 
   private static final String SOURCE_NAT =
       """
@@ -139,11 +151,11 @@ public record ReplyMarks(
   /** Replaces the rules in one transaction, and keeps the clients that they have remembered. */
   public void apply(Path netns) throws IOException {
     try {
-      script("$ip saddr set $address", CONNECTED, "").apply(netns);
+      script("$ip saddr set $address", sources, CONNECTED).apply(netns);
     } catch (LinuxException e) {
       // Newer kernels refuse to rewrite headers in a user namespace. NAT needs a conntrack zone
       // apart from the request's, so the task's firewall then takes the reply for a new flow.
-      script("ct zone set $mark", "", SOURCE_NAT).apply(netns);
+      script("ct zone set $mark", List.of(), SOURCE_NAT).apply(netns);
       LOG.info(
           "UDP replies in {} use NAT, because headers cannot be rewritten: {}",
           netns,
@@ -151,7 +163,44 @@ public record ReplyMarks(
     }
   }
 
-  private NftScript script(String rewrite, String connected, String chains) {
+  /**
+   * Adds the clients that connection tracking knows, because the rules of meshd 0.9 needed no list
+   * of them. Without that, a server could send to a client only after the client's next datagram.
+   */
+  public void rememberTrackedClients(Path netns) {
+    List<Integer> ports = routes.clientPorts("udp");
+    if (ports.isEmpty()) {
+      return;
+    }
+    try {
+      String commands =
+          RemoteAddresses.udpFlows(netns).stream()
+              .filter(flow -> ports.contains(flow.server().getPort()))
+              .flatMap(flow -> overlays().flatMap(overlay -> addition(flow, overlay)))
+              .limit(MOST_TRACKED)
+              .collect(Collectors.joining());
+      if (!commands.isEmpty()) {
+        new NftScript(commands).apply(netns);
+      }
+    } catch (IOException e) {
+      LOG.info("cannot take over the UDP clients of {}: {}", netns, e.getMessage());
+    }
+  }
+
+  private static Stream<String> addition(Flow flow, Overlay overlay) {
+    return flow.server().getAddress().equals(InetAddress.ofLiteral(overlay.address()))
+        ? Stream.of(
+            "add element inet %s known_%s { %s . %s . %s }\n"
+                .formatted(
+                    NAME,
+                    family(overlay),
+                    flow.client().getAddress().getHostAddress(),
+                    flow.client().getPort(),
+                    flow.server().getPort()))
+        : Stream.empty();
+  }
+
+  private NftScript script(String rewrite, List<String> tried, String chains) {
     List<Integer> ports = routes.clientPorts("udp");
     String template =
         ((ports.isEmpty() ? "" : SETS + UDP + chains) + (translated ? NAT : ""))
@@ -163,9 +212,7 @@ public record ReplyMarks(
             .replace("$mark", Integer.toString(ReplyRoutes.REPLY_MARK))
             .replace("$translated", Integer.toString(ReplyRoutes.TRANSLATED_MARK));
     String body =
-        Stream.concat(Stream.of(routes.ipv4()), Stream.ofNullable(routes.ipv6()))
-            .map(overlay -> fill(template, connected, overlay))
-            .collect(Collectors.joining());
+        overlays().map(overlay -> fill(template, tried, overlay)).collect(Collectors.joining());
     return new NftScript(
         "add table inet %1$s\nflush table inet %1$s\ntable inet %1$s {\n%2$s}\n"
             .formatted(NAME, body));
@@ -179,17 +226,26 @@ public record ReplyMarks(
             .formatted(protocol, braces(ports));
   }
 
-  private String fill(String template, String connected, Overlay overlay) {
-    String other = overlay.isIpv6() ? null : egress;
+  private Stream<Overlay> overlays() {
+    return Stream.concat(Stream.of(routes.ipv4()), Stream.ofNullable(routes.ipv6()));
+  }
+
+  private static String fill(String template, List<String> tried, Overlay overlay) {
+    String tries =
+        (overlay.isIpv6() ? Stream.<String>empty() : tried.stream())
+            .map(source -> "ip daddr set " + source + " socket wildcard 0 return\n")
+            .collect(Collectors.joining());
     return template
-        .replace("$connected", other == null ? "" : connected.replace("$egress", other))
-        .replace("$ip", overlay.isIpv6() ? "ip6" : "ip")
+        .replace("$connected", tries.isEmpty() ? "" : TO_CONNECTED)
+        .replace("$delivered", tries.isEmpty() ? "" : "socket wildcard { 0, 1 }")
+        .replace("$tries", tries)
+        .replace("$ip", family(overlay))
         .replace("$type", overlay.isIpv6() ? "ipv6_addr" : "ipv4_addr")
         .replace("$address", overlay.address())
         .replace("$subnets", braces(overlay.subnets()));
   }
 
-  private static String braces(List<?> elements) {
-    return elements.stream().map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
+  private static String family(Overlay overlay) {
+    return overlay.isIpv6() ? "ip6" : "ip";
   }
 }

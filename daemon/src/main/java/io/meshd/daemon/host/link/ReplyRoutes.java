@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Replies to the nodes</b> have a route for each node's address. In an ordinary task, rules
  * apply these routes only to packets from its overlay address or from a published UDP port, so it
- * still reaches a LAN host with such an address. A task that can change its routing has them in the
- * table {@code local} instead, which comes before all its rules and also serves its NAT. An address
- * that such a task needs for itself, as its resolver or by a route of its own, keeps the rules.
+ * still reaches a LAN host with such an address. A task that can use NAT has them in the table
+ * {@code local} instead, because forwarded replies lack that source while they are routed. An
+ * address that such a task needs for itself, as its resolver or by a route of its own, keeps the
+ * rules.
  *
  * <p><b>Replies to clients</b> whose address is preserved have a table with a default route. Rules
  * choose it for TCP from a published port, for UDP and ICMP from the overlay address, and for the
@@ -43,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the addresses and blocks from which nodes connect; empty if they do not
  * @param nodePorts the UDP target ports to which they connect from there
  * @param clientPorts the ports that preserve the client's address
- * @param managesNetwork whether the task can change its routes and firewall
  */
 public record ReplyRoutes(
     Overlay ipv4,
@@ -51,7 +51,7 @@ public record ReplyRoutes(
     List<String> nodes,
     Set<Integer> nodePorts,
     Set<Port> clientPorts,
-    boolean managesNetwork) {
+    Control control) {
   /** The firewall mark of replies through the task's NAT, which matters if they go to a node. */
   public static final int TRANSLATED_MARK = 4789;
 
@@ -66,6 +66,15 @@ public record ReplyRoutes(
   private static final int TCP = 6;
   private static final int UDP = 17;
   private static final int ICMP_IPV6 = 58;
+
+  /** What a task can do to its own networking. */
+  public enum Control {
+    NONE,
+    /** Change its routes and firewall, as a process that runs as root. */
+    ROUTES,
+    /** Also pass connections on by NAT, as a container with NET_ADMIN. */
+    ROUTES_AND_NAT
+  }
 
   /**
    * The task's overlay in one address family.
@@ -95,20 +104,28 @@ public record ReplyRoutes(
    */
   public record Port(String protocol, int number) {}
 
+  public boolean managesNetwork() {
+    return control != Control.NONE;
+  }
+
+  public boolean mayUseNat() {
+    return control == Control.ROUTES_AND_NAT;
+  }
+
   /** Whether the task needs nothing. */
   public boolean isEmpty() {
     return nodes.isEmpty() && clientPorts.isEmpty();
   }
 
   public ReplyRoutes withNodes(List<String> others) {
-    return new ReplyRoutes(ipv4, ipv6, others, nodePorts, clientPorts, managesNetwork);
+    return new ReplyRoutes(ipv4, ipv6, others, nodePorts, clientPorts, control);
   }
 
   /** Removes everything from a namespace whose overlay interface is gone. */
   public static ReplyRoutes none() {
     Overlay ipv6 = Ipv6Interface.possible() ? new Overlay("::", List.of(), "", null) : null;
     Overlay ipv4 = new Overlay("0.0.0.0", List.of(), "", null);
-    return new ReplyRoutes(ipv4, ipv6, List.of(), Set.of(), Set.of(), false);
+    return new ReplyRoutes(ipv4, ipv6, List.of(), Set.of(), Set.of(), Control.NONE);
   }
 
   /** The preserving ports of a protocol, in ascending order. */
@@ -125,7 +142,7 @@ public record ReplyRoutes(
     return nodes.stream()
         .filter(
             node ->
-                !managesNetwork
+                !mayUseNat()
                     || resolvers.contains(node)
                     || now.ownRoutesTo(node).findAny().isPresent())
         .toList();
@@ -140,7 +157,7 @@ public record ReplyRoutes(
    */
   public void apply(Path netns, TaskRouting now, List<String> byRule) throws IOException {
     Link link = now.overlay();
-    if (!isEmpty() && link == null && !managesNetwork) {
+    if (!isEmpty() && link == null && !managesNetwork()) {
       throw new IOException("no interface in %s has the address %s".formatted(netns, ipv4.address));
     }
     if (!isEmpty() && (link == null || !link.up())) {
@@ -204,7 +221,7 @@ public record ReplyRoutes(
     nodePorts.stream()
         .sorted()
         .forEach(port -> rules.add(IpRule.forServer(priority, unbound, UDP, port, NODES)));
-    if (managesNetwork) {
+    if (mayUseNat()) {
       rules.add(IpRule.forMark(priority, ipv4.any(), TRANSLATED_MARK, NODES));
     }
   }
@@ -214,7 +231,7 @@ public record ReplyRoutes(
     if (clientPorts.isEmpty()) {
       return;
     }
-    List<String> exceptions = managesNetwork ? exceptions(overlay, now) : List.of();
+    List<String> exceptions = managesNetwork() ? exceptions(overlay, now) : List.of();
     int certain = exceptions.isEmpty() ? CLIENTS : CLIENTS_WITHOUT_EXCEPTIONS;
     exceptions.forEach(prefix -> routes.add(IpRoute.except(prefix).in(CLIENTS)));
     for (int table : List.of(CLIENTS, certain)) {
@@ -236,7 +253,7 @@ public record ReplyRoutes(
       // IPv6 records a path MTU without a protocol.
       rules.add(IpRule.forServer(priority, from, overlay.isIpv6() ? 0 : UDP, 0, CLIENTS));
     }
-    if (!udp.isEmpty() || managesNetwork) {
+    if (!udp.isEmpty() || mayUseNat()) {
       Stream.of(CLIENTS, certain)
           .distinct()
           .forEach(table -> rules.add(IpRule.forMark(priority, overlay.any(), REPLY_MARK, table)));

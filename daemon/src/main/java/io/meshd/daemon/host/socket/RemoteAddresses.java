@@ -5,9 +5,12 @@ import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Lists the clients that have connections in a network namespace. */
@@ -15,13 +18,25 @@ public final class RemoteAddresses {
   /** All TCP states but TIME_WAIT, CLOSE and LISTEN (net/tcp_states.h). */
   private static final int OPEN = ~(1 << 6 | 1 << 7 | 1 << 10);
 
-  // linux/netfilter/nfnetlink_conntrack.h and nf_conntrack_common.h.
+  // linux/netfilter/nfnetlink_conntrack.h and nf_conntrack_common.h. The attribute of a destination
+  // follows that of its source.
+  private static final int HEADER_BYTES = 4;
+  private static final int ALL_FAMILIES = 0;
   private static final int GET_CONNECTIONS = 0x101;
   private static final int ORIGINAL = 1;
   private static final int ADDRESSES = 1;
   private static final int SOURCE = 1;
+  private static final int SOURCE_IPV6 = 3;
+  private static final int PROTOCOL = 2;
+  private static final int NUMBER = 1;
+  private static final int SOURCE_PORT = 2;
   private static final int STATUS = 3;
   private static final int DESTINATION_NAT = 1 << 5;
+
+  private static final int UDP = 17;
+
+  /** The two ends of a tracked flow. */
+  public record Flow(InetSocketAddress client, InetSocketAddress server) {}
 
   private RemoteAddresses() {}
 
@@ -34,24 +49,55 @@ public final class RemoteAddresses {
 
   /** The IPv4 clients of the connections that the namespace passes on by destination NAT. */
   public static Set<InetAddress> ofTranslated(Path netns) throws IOException {
-    return NetlinkSocket.call(
+    Set<InetAddress> clients = new HashSet<>();
+    listTracked(
         netns,
-        NetlinkSocket.NETFILTER,
-        "cannot list tracked connections",
-        socket -> {
-          Set<InetAddress> clients = new HashSet<>();
-          byte[] header = {Libc.AF_INET, 0, 0, 0};
-          socket.list(
-              GET_CONNECTIONS,
-              message -> {
-                NetlinkAttributes all = NetlinkAttributes.after(header.length, message);
-                if ((ByteBuffer.wrap(all.bytes(STATUS)).getInt() & DESTINATION_NAT) != 0) {
-                  clients.add(
-                      InetAddress.getByAddress(all.in(ORIGINAL).in(ADDRESSES).bytes(SOURCE)));
-                }
-              },
-              header);
-          return clients;
+        Libc.AF_INET,
+        message -> {
+          NetlinkAttributes all = NetlinkAttributes.after(HEADER_BYTES, message);
+          if ((ByteBuffer.wrap(all.bytes(STATUS)).getInt() & DESTINATION_NAT) != 0) {
+            clients.add(InetAddress.getByAddress(all.in(ORIGINAL).in(ADDRESSES).bytes(SOURCE)));
+          }
         });
+    return clients;
+  }
+
+  /** The UDP flows that the namespace tracks, as their first datagram had them before any NAT. */
+  public static List<Flow> udpFlows(Path netns) throws IOException {
+    List<Flow> flows = new ArrayList<>();
+    listTracked(
+        netns,
+        ALL_FAMILIES,
+        message -> {
+          NetlinkAttributes tuple = NetlinkAttributes.after(HEADER_BYTES, message).in(ORIGINAL);
+          if (tuple.in(PROTOCOL).bytes(NUMBER)[0] == UDP) {
+            int source = message.get(0) == Libc.AF_INET ? SOURCE : SOURCE_IPV6;
+            flows.add(
+                new Flow(
+                    endpoint(tuple, source, SOURCE_PORT),
+                    endpoint(tuple, source + 1, SOURCE_PORT + 1)));
+          }
+        });
+    return flows;
+  }
+
+  private static InetSocketAddress endpoint(NetlinkAttributes tuple, int address, int port)
+      throws IOException {
+    return new InetSocketAddress(
+        InetAddress.getByAddress(tuple.in(ADDRESSES).bytes(address)),
+        Short.toUnsignedInt(ByteBuffer.wrap(tuple.in(PROTOCOL).bytes(port)).getShort()));
+  }
+
+  private static void listTracked(Path netns, int family, NetlinkSocket.Sink sink)
+      throws IOException {
+    var _ =
+        NetlinkSocket.call(
+            netns,
+            NetlinkSocket.NETFILTER,
+            "cannot list tracked connections",
+            socket -> {
+              socket.list(GET_CONNECTIONS, sink, new byte[] {(byte) family, 0, 0, 0});
+              return true;
+            });
   }
 }

@@ -66,11 +66,12 @@ public final class ForwardingLoop implements AutoCloseable {
   private final StateHolder served = new StateHolder();
   private final AtomicBoolean forced = new AtomicBoolean();
 
-  /** Also guards {@link #newest} and {@link #part}, so that no pass holds up a new state. */
+  /** Also guards the three fields below, so that no pass holds up a new state. */
   private final ServedTasks servedTasks;
 
   private @Nullable ClusterState newest;
   private ClusterState part = ClusterState.empty();
+  private StateListener follower = _ -> {};
   private volatile @Nullable Supplier<Map<String, TaskFacts>> tasks;
 
   // Guarded by this.
@@ -136,9 +137,20 @@ public final class ForwardingLoop implements AutoCloseable {
       synchronized (servedTasks) {
         part = agreed;
         newest = live;
+        follower.onState(live);
         var _ = nextInput();
       }
       passes.wake();
+    }
+  }
+
+  /** Sets who else gets each live state, from the newest one on. It must not block. */
+  public void reportStatesTo(StateListener listener) {
+    synchronized (servedTasks) {
+      follower = listener;
+      if (newest != null) {
+        listener.onState(newest);
+      }
     }
   }
 

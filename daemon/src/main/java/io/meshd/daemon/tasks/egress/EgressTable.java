@@ -1,5 +1,7 @@
 package io.meshd.daemon.tasks.egress;
 
+import static io.meshd.daemon.host.firewall.NftScript.braces;
+
 import io.meshd.daemon.host.firewall.NftScript;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EgressRule;
@@ -155,9 +157,5 @@ public record EgressTable(
                   ports.first(),
                   ports.last() == ports.first() ? "" : "-" + ports.last());
     };
-  }
-
-  private static String braces(List<?> elements) {
-    return elements.stream().map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
   }
 }

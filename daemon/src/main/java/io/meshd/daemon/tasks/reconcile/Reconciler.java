@@ -43,8 +43,6 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Time between checks of the host's firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private static final Duration POSTPONED_REPAIR = Duration.ofMillis(100);
-
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Time for the other nodes to learn that the tasks of a leaving node take no connections. */
@@ -123,6 +121,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
       // Forwarding has resumed, and must learn of tasks that end before the first state.
       forwarding.follow(() -> taskPass.facts(shuttingDown));
     }
+    forwarding.reportStatesTo(replyPaths::onLiveState);
+    replyPaths.start();
     passes.start();
   }
 
@@ -250,9 +250,6 @@ public final class Reconciler implements StateListener, AutoCloseable {
       taskPass.stop(state, stale);
     }
     problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
-    if (replyPaths.takePostponed()) {
-      passes.repeatIn(POSTPONED_REPAIR);
-    }
     problems.attempt(() -> egress.update(state, checkDevices));
     problems.attempt(forwarding::update);
     problems.attempt(plumbing::saveRules);

@@ -4,6 +4,7 @@ import io.meshd.daemon.host.firewall.ReplyMarks;
 import io.meshd.daemon.host.link.ReplyRoutes;
 import io.meshd.daemon.host.link.TaskRouting;
 import io.meshd.daemon.host.socket.RemoteAddresses;
+import io.meshd.dataplane.sys.netlink.IpPrefix;
 import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.netlink.NetlinkWatch;
@@ -12,6 +13,7 @@ import io.meshd.ipam.Ipv4;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The {@link ReplyRoutes} and {@link ReplyMarks} of one namespace. {@link #update} compares both
  * with the kernel and corrects them, so the same step installs, converts, repairs and removes them.
- * If the task can change them itself, the kernel's notifications make an update due.
+ * If the task can change them itself, the kernel's notifications make an update due. Not
+ * thread-safe.
  */
 final class ReplyPath implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplyPath.class);
@@ -37,8 +40,11 @@ final class ReplyPath implements AutoCloseable {
 
   private static final int NFTABLES = 7;
 
-  /** Time in which every node learns that a port is gone, and stops connecting to it. */
-  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /**
+   * Time in which every node learns that a port has changed, or the managers notice that it is cut
+   * off. That takes them three heartbeat periods, 15 seconds by default.
+   */
+  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(25);
 
   // These keep a task with many changes, or many routes, from taking the reconciler's time.
   private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -49,8 +55,8 @@ final class ReplyPath implements AutoCloseable {
   private final Map<Integer, NetlinkWatch> watches = new HashMap<>();
   private final AtomicBoolean changed = new AtomicBoolean();
 
-  /** What the ports asked for at the last update; null before the first, and after a failure. */
-  private @Nullable ReplyRoutes wanted;
+  /** The input of the last update; null before the first, and after a failure. */
+  private @Nullable Input last;
 
   /** Whether the namespace is known to have nothing of meshd's. */
   private boolean clean;
@@ -59,6 +65,10 @@ final class ReplyPath implements AutoCloseable {
   private List<Long> handles = List.of();
   private long nodesWantedNanos;
   private long pausedUntilNanos;
+
+  /** {@code inode}: of the namespace. A container's path has its PID, which may be reused. */
+  private record Input(
+      Path netns, long inode, ReplyRoutes routes, List<String> nodes, List<String> resolvers) {}
 
   /** {@code onChange}: called on another thread when the task has changed its networking. */
   ReplyPath(boolean newNamespace, Runnable onChange, LongSupplier nanos) {
@@ -70,10 +80,45 @@ final class ReplyPath implements AutoCloseable {
 
   /** Whether an update has something to look at. Takes no system call. */
   boolean isDue(ReplyRoutes routes, boolean repair) {
-    return !(clean && routes.isEmpty())
-        && (repair
-            || !routes.equals(wanted)
-            || (changed.get() && nanos.getAsLong() - pausedUntilNanos >= 0));
+    return !(clean && routes.isEmpty()) && (repair || last == null || !routes.equals(last.routes));
+  }
+
+  /** Keeps the routes to the nodes for a while longer, although no port may ask for them. */
+  void expectNodes() {
+    nodesWantedNanos = nanos.getAsLong();
+  }
+
+  /**
+   * Repeats the last update if the nodes differ, or the task has changed its networking.
+   *
+   * @return false if a repair has to wait for the end of a pause
+   */
+  boolean refresh(List<String> nodes) throws IOException {
+    Input input = last;
+    if (input == null || clean) {
+      return true;
+    }
+    boolean paused = nanos.getAsLong() - pausedUntilNanos < 0;
+    if (nodes.equals(input.nodes) && (paused || !changed.get())) {
+      return !changed.get();
+    }
+    if (inode(input.netns) == input.inode) {
+      ReplyRoutes routes = input.routes;
+      ReplyRoutes next = routes.nodes().isEmpty() ? routes : routes.withNodes(nodes);
+      update(
+          new Input(input.netns, input.inode, next, nodes, input.resolvers),
+          /* mayExpire= */ false);
+    }
+    return true;
+  }
+
+  /** Returns 0 for a namespace that is gone. */
+  private static long inode(Path netns) {
+    try {
+      return (long) Files.getAttribute(netns, "unix:ino");
+    } catch (IOException _) {
+      return 0;
+    }
   }
 
   /** Whether a change of the task still waits for an update. */
@@ -87,20 +132,27 @@ final class ReplyPath implements AutoCloseable {
    */
   void update(Path netns, ReplyRoutes routes, List<String> nodes, List<String> resolvers)
       throws IOException {
+    update(new Input(netns, inode(netns), routes, nodes, resolvers), /* mayExpire= */ true);
+  }
+
+  /** {@code mayExpire}: whether to remove routes to the nodes that nothing needs any more. */
+  private void update(Input input, boolean mayExpire) throws IOException {
     changed.set(false);
     try {
-      correct(netns, routes, nodes, resolvers);
+      correct(input, mayExpire);
+      last = input;
     } catch (IOException e) {
       // The failed pass is repeated after a back-off, which further changes must not shorten.
       changed.set(true);
-      wanted = null;
+      last = null;
       throw e;
     }
   }
 
-  private void correct(Path netns, ReplyRoutes routes, List<String> nodes, List<String> resolvers)
-      throws IOException {
-    ReplyRoutes before = wanted;
+  private void correct(Input input, boolean mayExpire) throws IOException {
+    Path netns = input.netns;
+    ReplyRoutes routes = input.routes;
+    ReplyRoutes before = last == null ? null : last.routes;
     if (!routes.isEmpty()) {
       watch(netns, routes, NetlinkSocket.ROUTE, ROUTING);
     }
@@ -113,7 +165,6 @@ final class ReplyPath implements AutoCloseable {
             routes.ipv4().address(),
             netns);
       }
-      wanted = routes;
       clean = routes.isEmpty();
       return;
     }
@@ -123,20 +174,24 @@ final class ReplyPath implements AutoCloseable {
     boolean outlasts =
         routes.nodes().isEmpty()
             && now.routesToNodes()
-            && (began - nodesWantedNanos < LINGER_NANOS || isConnected(netns, routes, nodes));
-    ReplyRoutes needed = outlasts ? routes.withNodes(nodes) : routes;
-    List<String> byRule = needed.nodesByRule(now, resolvers);
+            && (!mayExpire
+                || began - nodesWantedNanos < LINGER_NANOS
+                || isConnected(netns, routes, input.nodes));
+    ReplyRoutes needed = outlasts ? routes.withNodes(input.nodes) : routes;
+    List<String> byRule = needed.nodesByRule(now, input.resolvers);
     boolean inherited = before == null && !clean;
     clean = false;
     // Marks first: converted routes need them, and they do nothing without their rules.
     updateMarks(netns, needed, now, !byRule.isEmpty(), inherited);
+    if (marks != null && now.hasOldRules()) {
+      marks.rememberTrackedClients(netns);
+    }
     needed.apply(netns, now, byRule);
     if (inherited && routes.managesNetwork()) {
       ReplyMarks.removeOldTable(netns);
     }
     long ended = nanos.getAsLong();
     pausedUntilNanos = ended + LEAST_PAUSE_NANOS + PAUSE_PER_UPDATE * (ended - began);
-    wanted = routes;
     clean = needed.isEmpty();
     if (clean) {
       close();
@@ -146,15 +201,14 @@ final class ReplyPath implements AutoCloseable {
   private void updateMarks(
       Path netns, ReplyRoutes routes, TaskRouting now, boolean nodesByRule, boolean inherited)
       throws IOException {
-    boolean translated =
-        routes.managesNetwork() && (nodesByRule || !routes.clientPorts().isEmpty());
+    boolean translated = routes.mayUseNat() && (nodesByRule || !routes.clientPorts().isEmpty());
     Link link = now.overlay();
     // The marks do not depend on the nodes, so a joining node starts no program.
     ReplyMarks next =
         link == null
             ? null
             : new ReplyMarks(
-                routes.withNodes(List.of()), link.index(), translated, now.egressAddress());
+                routes.withNodes(List.of()), link.index(), translated, now.defaultSources());
     if (next == null || next.isEmpty()) {
       if (marks != null || (inherited && !ReplyMarks.handles(netns).isEmpty())) {
         ReplyMarks.remove(netns);
@@ -174,11 +228,10 @@ final class ReplyPath implements AutoCloseable {
   private static boolean isConnected(Path netns, ReplyRoutes routes, List<String> nodes) {
     try {
       Set<InetAddress> peers = RemoteAddresses.ofSockets(netns);
-      if (routes.managesNetwork()) {
+      if (routes.mayUseNat()) {
         peers.addAll(RemoteAddresses.ofTranslated(netns));
       }
-      List<Cidr> blocks =
-          nodes.stream().map(node -> Cidr.parse(node.contains("/") ? node : node + "/32")).toList();
+      List<Cidr> blocks = nodes.stream().map(IpPrefix::parse).map(TaskRouting::cidr).toList();
       return peers.stream()
           .filter(Inet4Address.class::isInstance)
           .map(peer -> Ipv4.parse(peer.getHostAddress()))

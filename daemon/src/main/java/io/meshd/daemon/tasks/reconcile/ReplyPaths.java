@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.host.link.ReplyRoutes;
+import io.meshd.daemon.host.link.ReplyRoutes.Control;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.NodeAliases;
@@ -12,28 +13,44 @@ import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the {@link ReplyPath} of each task and endpoint of this node in line with its ports. */
+/**
+ * Keeps the {@link ReplyPath} of each task and endpoint of this node in line with its ports.
+ *
+ * <p>The reconciler says which ports a namespace has. But it may wait for a disk, the Engine or a
+ * manager, and traffic must not. So a loop of this class follows the nodes of the live state, and
+ * repairs what a task has changed. Whoever holds their common lock waits only for the kernel.
+ */
 final class ReplyPaths implements AutoCloseable {
+  private static final Duration POSTPONED_REPAIR = Duration.ofMillis(100);
+
   private final PreservedPorts preserved;
-  private final Runnable onChange;
+  private final Runnable onFailure;
+  private final ControlLoop loop =
+      new ControlLoop("reply-routes", "update the reply routes of tasks", this::refresh)
+          .onPlatformThread();
 
   /** By the ID of the task or endpoint. */
   private final Map<String, ReplyPath> paths = new HashMap<>();
 
-  private boolean postponed;
+  /** The state as gossip has corrected it, which the switch follows too. */
+  private volatile @Nullable ClusterState live;
 
   // The nodes' addresses, and the state that they are from.
   private List<String> nodes = List.of();
@@ -41,31 +58,78 @@ final class ReplyPaths implements AutoCloseable {
 
   /**
    * @param preserved as the switch has them
-   * @param onChange asks for a pass, after a task has changed its networking
+   * @param onFailure asks the reconciler for a pass, which repeats and reports a failed update
    */
-  ReplyPaths(PreservedPorts preserved, Runnable onChange) {
+  ReplyPaths(PreservedPorts preserved, Runnable onFailure) {
     this.preserved = preserved;
-    this.onChange = onChange;
+    this.onFailure = onFailure;
+  }
+
+  void start() {
+    loop.start();
+  }
+
+  /** Does not block. */
+  void onLiveState(ClusterState state) {
+    live = state;
+    loop.wake();
+  }
+
+  private synchronized void refresh() {
+    ClusterState state = live;
+    if (state == null) {
+      return;
+    }
+    for (ReplyPath path : paths.values()) {
+      try {
+        if (!path.refresh(nodes(state))) {
+          loop.repeatIn(POSTPONED_REPAIR);
+        }
+      } catch (IOException _) {
+        onFailure.run(); // the reconciler knows whether the task has just ended
+      }
+    }
   }
 
   /** Whether {@link #update} has nothing to do, which takes no system call to find. */
   boolean isCurrent(TaskRecord task, ClusterState state) {
+    return !isDue(task, state, false);
+  }
+
+  private synchronized boolean isDue(TaskRecord task, ClusterState state, boolean repair) {
     ReplyRoutes wanted = wanted(task, state);
-    return wanted == null || !isDue(task.id(), wanted, false);
+    return wanted != null && path(task.id()).isDue(wanted, repair);
   }
 
   /** {@code repair}: whether to look for changes that no notification has reported. */
   void update(TaskRecord task, Path netns, ClusterState state, boolean repair) throws IOException {
-    ReplyRoutes wanted = wanted(task, state);
-    if (wanted != null && isDue(task.id(), wanted, repair)) {
-      List<String> resolvers =
-          wanted.managesNetwork() ? ResolvConf.upstreams(task.resolvers()) : List.of();
-      path(task.id()).update(netns, wanted, nodes(state), resolvers);
+    if (!isDue(task, state, repair)) {
+      return;
+    }
+    List<String> resolvers =
+        control(task) == Control.ROUTES_AND_NAT
+            ? ResolvConf.upstreams(task.resolvers())
+            : List.of();
+    synchronized (this) {
+      ReplyPath path = path(task.id());
+      if (hasUninformedNode(state, Objects.requireNonNullElse(live, state))) {
+        path.expectNodes();
+      }
+      path.update(netns, Objects.requireNonNull(wanted(task, state)), nodes(state), resolvers);
     }
   }
 
+  /** Whether a node that gossip hears is cut off from the managers, and so keeps its old ports. */
+  static boolean hasUninformedNode(ClusterState fromManagers, ClusterState live) {
+    return live.presentNodes().stream()
+        .filter(heard -> heard.status() != NodeState.DOWN)
+        .map(heard -> fromManagers.nodes().get(heard.id()))
+        .anyMatch(node -> node != null && node.status() != NodeState.READY);
+  }
+
   /** Nodes connect to an endpoint from its overlay, so only preserved addresses need routes. */
-  void update(EndpointRecord endpoint, NetworkRecord network, boolean repair) throws IOException {
+  synchronized void update(EndpointRecord endpoint, NetworkRecord network, boolean repair)
+      throws IOException {
     String address = endpoint.attachment().address();
     ReplyRoutes wanted =
         new ReplyRoutes(
@@ -74,27 +138,14 @@ final class ReplyPaths implements AutoCloseable {
             List.of(),
             Set.of(),
             preserved.ofService(endpoint.serviceId()),
-            false);
-    if (isDue(endpoint.id(), wanted, repair)) {
+            Control.NONE);
+    if (path(endpoint.id()).isDue(wanted, repair)) {
       path(endpoint.id()).update(Path.of(endpoint.netns()), wanted, List.of(), List.of());
     }
   }
 
-  private boolean isDue(String id, ReplyRoutes wanted, boolean repair) {
-    boolean due = path(id).isDue(wanted, repair);
-    postponed |= !due && path(id).hasChanged();
-    return due;
-  }
-
-  /** Whether the update for a task's change was put off since the last call. */
-  boolean takePostponed() {
-    boolean was = postponed;
-    postponed = false;
-    return was;
-  }
-
   private ReplyPath path(String id) {
-    return paths.computeIfAbsent(id, _ -> new ReplyPath(false, onChange, System::nanoTime));
+    return paths.computeIfAbsent(id, _ -> new ReplyPath(false, loop::wake, System::nanoTime));
   }
 
   /** Null for a task that is on no network of the state. */
@@ -122,11 +173,20 @@ final class ReplyPaths implements AutoCloseable {
         ports.isEmpty() ? List.of() : nodes(state),
         udpPorts,
         preserved.ofService(task.serviceId()),
-        ServiceSpecs.canManageItsNetwork(task.spec()));
+        control(task));
   }
 
+  private static Control control(TaskRecord task) {
+    if (!ServiceSpecs.canManageItsNetwork(task.spec())) {
+      return Control.NONE;
+    }
+    return ServiceSpecs.managesItsNetwork(task.spec()) ? Control.ROUTES_AND_NAT : Control.ROUTES;
+  }
+
+  /** The live state has all nodes of the managers' state, and may know newer ones. */
   @SuppressWarnings("ReferenceEquality") // a pass gives all tasks the same state
-  private List<String> nodes(ClusterState state) {
+  private List<String> nodes(ClusterState fromManagers) {
+    ClusterState state = Objects.requireNonNullElse(live, fromManagers);
     if (state != nodesOf) {
       nodes = new NodeAliases(state).hosts();
       nodesOf = state;
@@ -150,13 +210,13 @@ final class ReplyPaths implements AutoCloseable {
   }
 
   /** For a new namespace, which has no routes of an earlier daemon. */
-  void begin(String id) {
+  synchronized void begin(String id) {
     forget(id);
-    paths.put(id, new ReplyPath(true, onChange, System::nanoTime));
+    paths.put(id, new ReplyPath(true, loop::wake, System::nanoTime));
   }
 
   /** For a namespace that is gone, or about to be removed. */
-  void forget(String id) {
+  synchronized void forget(String id) {
     ReplyPath path = paths.remove(id);
     if (path != null) {
       path.close();
@@ -164,7 +224,7 @@ final class ReplyPaths implements AutoCloseable {
   }
 
   /** Removes the rules from a namespace that stays, after its overlay interface has gone. */
-  void remove(String id, Path netns) throws IOException {
+  synchronized void remove(String id, Path netns) throws IOException {
     forget(id);
     path(id).update(netns, ReplyRoutes.none(), List.of(), List.of());
     forget(id);
@@ -173,6 +233,9 @@ final class ReplyPaths implements AutoCloseable {
   /** Leaves the routes in place, for the next daemon. */
   @Override
   public void close() {
-    paths.values().forEach(ReplyPath::close);
+    loop.finish();
+    synchronized (this) {
+      paths.values().forEach(ReplyPath::close);
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.meshd.daemon.host.link;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.link.ReplyRoutes.Control;
 import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
 import io.meshd.daemon.host.link.ReplyRoutes.Port;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
@@ -27,7 +28,7 @@ class ReplyRoutesTest {
   private Path task;
   private List<String> nodes = List.of();
   private List<String> resolvers = List.of();
-  private boolean managesNetwork;
+  private Control control = Control.NONE;
 
   @BeforeEach
   void task() throws Exception {
@@ -117,10 +118,23 @@ class ReplyRoutesTest {
   }
 
   @Test
+  void taskWithoutNatKeepsLanHostWithNodeAddressAlsoBesideItsVpn() throws Exception {
+    nodes = NODES;
+    control = Control.ROUTES;
+    apply();
+    assertTrue(routeTo("10.0.0.2").contains("dev eth1"));
+    startVpn();
+    apply();
+    assertTrue(routeTo("10.0.0.2").contains("dev vpn"));
+    assertTrue(routeTo("10.0.0.2" + SERVER).contains("via 10.0.1.1 dev eth0"));
+    assertTrue(routeTo("10.0.0.2 ipproto udp sport 53").contains("via 10.0.1.1 dev eth0"));
+  }
+
+  @Test
   void routesToNodesNeedNoRulesInTaskThatManagesItsNetwork() throws Exception {
     List<String> before = rules();
     nodes = NODES;
-    managesNetwork = true;
+    control = Control.ROUTES_AND_NAT;
     apply();
     assertEquals(before, rules());
     startVpn();
@@ -131,7 +145,7 @@ class ReplyRoutesTest {
   @Test
   void suchTaskKeepsItsResolverAndThePeersOfItsTunnel() throws Exception {
     nodes = NODES;
-    managesNetwork = true;
+    control = Control.ROUTES_AND_NAT;
     resolvers = List.of("10.0.0.2");
     apply();
     assertTrue(routeTo("10.0.0.2").contains("dev eth1"));
@@ -147,7 +161,7 @@ class ReplyRoutesTest {
 
   @Test
   void rulesMoveBeforeThoseOfVpnAndBack() throws Exception {
-    managesNetwork = true;
+    control = Control.ROUTES_AND_NAT;
     apply(new Port("tcp", 80));
     List<String> before = rules();
     startVpn();
@@ -164,7 +178,7 @@ class ReplyRoutesTest {
 
   @Test
   void taskKeepsItsOwnRoutesThroughRouterOnItsOverlay() throws Exception {
-    managesNetwork = true;
+    control = Control.ROUTES_AND_NAT;
     ip("route", "add", "192.168.5.0/24", "via", "10.0.1.200");
     apply(new Port("tcp", 80), new Port("udp", 53));
     for (String protocol : List.of("udp", "icmp")) {
@@ -219,7 +233,7 @@ class ReplyRoutesTest {
             nodes,
             Set.of(53),
             Set.of(ports),
-            managesNetwork);
+            control);
     TaskRouting now = TaskRouting.read(task, "10.0.1.3");
     routes.apply(task, now, routes.nodesByRule(now, resolvers));
   }

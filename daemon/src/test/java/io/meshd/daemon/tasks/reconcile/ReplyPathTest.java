@@ -3,21 +3,26 @@ package io.meshd.daemon.tasks.reconcile;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.firewall.NftScript;
 import io.meshd.daemon.host.link.ReplyRoutes;
+import io.meshd.daemon.host.link.ReplyRoutes.Control;
 import io.meshd.daemon.host.link.ReplyRoutes.Overlay;
 import io.meshd.daemon.host.link.ReplyRoutes.Port;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -32,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Sends real packets through a namespace like a task's. Its overlay and its egress both lead to a
@@ -121,16 +127,47 @@ class ReplyPathTest {
   }
 
   /** As iperf3, netcat and DTLS servers do. */
-  @Test
-  void serverMayConnectItsSocketToTheClient() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void serverMayConnectItsSocketToTheClient(boolean tunnel) throws Exception {
     connect();
-    update(routes(NODES, UDP, false));
+    if (tunnel) {
+      startFullTunnel();
+    }
+    update(routes(NODES, UDP, tunnel));
     try (DatagramSocket server = udp(task, null, 5060);
         DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
       send(caller, "10.0.1.3", 5060, 1);
       server.connect(receive(server));
       assertReplies(server, caller, "10.0.1.3");
     }
+  }
+
+  @Test
+  void serverOnTheAddressOfATunnelStaysClosedToThePort() throws Exception {
+    connect();
+    startFullTunnel();
+    update(routes(NODES, UDP, true));
+    try (DatagramSocket _ = udp(task, "10.7.0.2", 5060);
+        DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
+      caller.connect(address("10.0.1.3", 5060));
+      for (int i = 0; i < 3; i++) {
+        send(caller, "10.0.1.3", 5060, 1);
+        assertThrows(PortUnreachableException.class, () -> receive(caller));
+      }
+    }
+  }
+
+  /** Does what wg-quick does for a peer that takes all addresses. */
+  private void startFullTunnel() throws IOException {
+    shell(
+        """
+        ip link add vpn up type veth peer name vpn-far; ip link set vpn-far up
+        ip address add 10.7.0.2/24 dev vpn
+        ip route add default dev vpn table 51820
+        ip rule add not fwmark 51820 table 51820
+        ip rule add table main suppress_prefixlength 0
+        """);
   }
 
   @Test
@@ -207,7 +244,7 @@ class ReplyPathTest {
       for (Set<Port> ports : List.of(Set.<Port>of(), UDP)) {
         other.update(
             task,
-            new ReplyRoutes(second, null, List.of(), Set.of(), ports, false),
+            new ReplyRoutes(second, null, List.of(), Set.of(), ports, Control.NONE),
             List.of(),
             List.of());
         assertEquals(before, ours());
@@ -234,9 +271,63 @@ class ReplyPathTest {
             "ip route flush table 47891",
             "ip link set eth1 down; ip link set eth1 up")) {
       shell(harm);
-      await(harm).until(() -> path.isDue(routes, false));
-      settle(routes);
+      await(harm).until(path::hasChanged);
+      await(harm).until(() -> path.refresh(NODES) && !path.hasChanged());
       assertEquals(before, ours(), harm);
+    }
+  }
+
+  @Test
+  void nodeThatOnlyGossipHearsMayNotKnowOfAChange() {
+    LeaderState leader = new LeaderState();
+    leader.node("n1", "10.99.0.1");
+    ClusterState ready = leader.state();
+    leader.nodeStatus("n1", NodeState.DOWN);
+    ClusterState down = leader.state();
+    assertTrue(ReplyPaths.hasUninformedNode(down, ready));
+    assertFalse(ReplyPaths.hasUninformedNode(down, down));
+    assertFalse(ReplyPaths.hasUninformedNode(ready, ready));
+  }
+
+  @Test
+  void routesStayForANodeThatMayNotKnowOfTheChange() throws Exception {
+    connect();
+    String before = ours();
+    update(routes(NODES, Set.of(), true));
+    ReplyRoutes none = routes(List.of(), Set.of(), true);
+    update(none);
+    skippedNanos = TimeUnit.MINUTES.toNanos(1);
+    assertTrue(path.refresh(List.of("10.0.0.2", "10.0.0.3")));
+    assertTrue(ours().contains("10.0.0.3 via 10.0.1.1"), ours());
+    path.expectNodes();
+    update(none);
+    assertTrue(ours().contains("10.0.0.2 via 10.0.1.1"), ours());
+
+    skippedNanos = TimeUnit.MINUTES.toNanos(2);
+    update(none);
+    assertEquals(before, ours());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void serverStillSendsToTheSilentClientsOfRelease09(boolean ipv6) throws Exception {
+    connect();
+    // A container tracks connections, because of the Engine's NAT for DNS.
+    shell(
+        """
+        nft 'table inet own { chain in { type filter hook input priority 0; ct state new accept; }; }'
+        ip route add default via 10.0.1.1 src 10.0.1.3 table 50
+        ip rule add priority 5052 from 0.0.0.0/32 ipproto udp sport 5060 lookup 50
+        """);
+    String own = ipv6 ? "fd00:9::3" : "10.0.1.3";
+    String client = ipv6 ? CLIENT_IPV6 : CLIENT;
+    try (DatagramSocket server = udp(task, null, 5060);
+        DatagramSocket caller = udp(mesh, client, 40000)) {
+      send(caller, own, 5060, 1);
+      assertEquals(address(client, 40000), receive(server));
+      update(routes(NODES, UDP, false));
+      send(server, client, 40000, 1);
+      assertEquals(address(own, 5060), receive(caller));
     }
   }
 
@@ -333,7 +424,7 @@ class ReplyPathTest {
         nodes,
         Set.of(),
         ports,
-        managesNetwork);
+        managesNetwork ? Control.ROUTES_AND_NAT : Control.NONE);
   }
 
   private boolean update(ReplyRoutes routes) throws IOException {
