@@ -79,7 +79,7 @@ final class ModelDisks {
       case "volumes" -> volumes.stream().map(name -> inspect(name, host)).toList();
       case "receive" -> receive(volumes, origin(state, moveId), host, moveId, oracle);
       case "discard" -> {
-        copies.column(host).values().removeIf(copy -> copy.moveId.equals(moveId));
+        copies.values().removeIf(copy -> copy.moveId.equals(moveId));
         yield List.of();
       }
       default -> throw new IOException("unknown call " + parts[0]);
