@@ -246,6 +246,13 @@ public final class Services {
           null);
     }
 
+    /** The image without its tag and digest, and without the name of Docker's own registry. */
+    public String repository() {
+      return String.valueOf(image)
+          .replaceFirst("(:[^/:@]*)?(@.*)?$", "")
+          .replaceFirst("^(docker\\.io/)?(library/)?", "");
+    }
+
     public ContainerSpec withHost(@Nullable HostAccess other) {
       return copy(image, hostname, env, stopGracePeriod, mounts, secrets, configs, other);
     }

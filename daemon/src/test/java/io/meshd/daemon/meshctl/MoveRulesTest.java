@@ -29,6 +29,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
 
   private volatile boolean sourceHasVolume = true;
   private volatile boolean everyNodeHasVolume;
+  private volatile String loss = "";
   private volatile boolean discarded;
 
   /** The responses of host3 to the check before a move. The last one stays. */
@@ -46,6 +47,8 @@ class MoveRulesTest extends MeshctlOnSimulation {
         response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
       }
       response = response.replace('\'', '"');
+    } else if (path.contains("/used-sources/check?")) {
+      response = "{\"loss\":\"%s\"}".formatted(loss);
     } else if (path.contains("/volumes/discard?")) {
       discarded = true;
       response = "[]";
@@ -202,6 +205,22 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "meshd on host3 is too old to copy volumes");
     describeNode(3, "meshd.log-format", "16");
     assertRefused("db host3", "meshd older than " + VersionFloor.RELEASE);
+  }
+
+  @Test
+  void refusesToCopyTheMountPointOfAMissingDisk() {
+    givenOnHost2("db", ROWS);
+    loss = "rows was on a disk that is no longer mounted";
+    assertRefused("db host3", "on host2, " + loss);
+  }
+
+  @Test
+  void namesTheRewrittenConstraintOfAJobThatComesAlong() {
+    String pin = " --constraint node.hostname==host2";
+    givenOnHost2("db", ROWS + pin);
+    givenService("backup", "--mode replicated-job " + ROWS + pin, "exit=0");
+    run("service move db host3")
+        .assertPrints("db now has the constraint", "backup now has the constraint");
   }
 
   @Test

@@ -209,9 +209,8 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     givenOnHost2("db", "--mount src=pg16,dst=/rows", "");
     change("--mount-add src=pg17,dst=/rows");
     copyTo("n1", "pg17");
-    change("--replicas 0");
     meshctl("service move --no-copy db host2");
-    change("--replicas 1 --mount-add src=pg16,dst=/rows");
+    meshctl("service rollback db");
     assertEquals(HOME, spread("db"));
   }
 
@@ -358,6 +357,27 @@ class StoredHoldsTest extends MeshctlOnSimulation {
       assertFalse(run(create + allowed).err().contains("prod_db"), allowed);
       meshctl("service rm staging_db");
     }
+  }
+
+  @Test
+  void secondWriterBesideAStoppedOrAStacklessServiceGetsAWarning() {
+    String create = "service create -d --no-resolve-image " + VOLUME + " --name ";
+    givenOnHost2("db", VOLUME, "");
+    assertTrue(run(create + "second image").err().contains("db runs the same image"));
+    meshctl("service rm second");
+    change("--replicas 0");
+    MeshctlResult staged = run(create + "s_db --label com.docker.stack.namespace=s image");
+    staged.orFail();
+    assertTrue(staged.err().contains("db runs the same image"), staged::toString);
+  }
+
+  @Test
+  void serviceThatAStackFileRenamesNeedsPrune() {
+    String service =
+        ": {TaskTemplate: {ContainerSpec: {Mounts: [{Type: volume, Source: rows, Target: /r}]}}}";
+    givenStack("db" + service);
+    deploy("postgres" + service).assertFails("s_db, which is not in the file", "--prune");
+    deploy("postgres" + service, "--prune").orFail();
   }
 
   @ParameterizedTest

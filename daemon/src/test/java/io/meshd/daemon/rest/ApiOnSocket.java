@@ -134,7 +134,8 @@ public abstract class ApiOnSocket {
       // Every node is prepared for a move.
       return new ByteArrayInputStream("{\"usedBytes\":0}".getBytes(StandardCharsets.UTF_8));
     }
-    if (path.startsWith("/mesh/v1/local/used-sources/forget?")) {
+    if (path.startsWith("/mesh/v1/local/used-sources/")) {
+      // No source has vanished.
       return new ByteArrayInputStream("{}".getBytes(StandardCharsets.UTF_8));
     }
     throw new IOException("no node here");

@@ -16,6 +16,15 @@ record AcceptedData(Session session, ExistingStack stack) {
   /** The leader ends a move without a copy as soon as it has told the old task to stop. */
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
+  /** Names the data that the service is going to leave. */
+  static void warn(PlannedService service, ProjectNode node, PlanReport report) {
+    if (heldElsewhere(service.deployed, node.id()).findAny().isPresent()) {
+      report.warn(
+          "%s will start with whatever %s has, and leave the data that it has on another node"
+              .formatted(service.name, node.hostname()));
+    }
+  }
+
   /** Lets the slots that are held elsewhere, or wait, go on with whatever that node has. */
   void moveTo(String name, String nodeId) {
     JsonNode service = stack.readAgain(name);

@@ -293,6 +293,16 @@ public final class ComposePlan implements DeployPlan {
 
   /** Each call's ID is the name by which its errors are reported. */
   private void askManager() {
+    if (options.acceptData() && node.isOtherManager()) {
+      report.refuse(
+          "--accept-data would accept what the project's node %1$s has: deploy there, or first move the label %2$s from %1$s to this node"
+              .formatted(node.hostname(), ComposeLabels.PROJECT + stack.name()));
+    }
+    for (PlannedService service : services.values()) {
+      if (acceptedNode(service) != null) {
+        AcceptedData.warn(service, node, report);
+      }
+    }
     List<DryRuns.Call> calls = new ArrayList<>();
     networks
         .missing()
@@ -315,11 +325,17 @@ public final class ComposePlan implements DeployPlan {
     check.warnings().forEach(report::warn);
   }
 
+  /** The project's node if {@code --accept-data} concerns the service; otherwise null. */
+  private @Nullable String acceptedNode(PlannedService service) {
+    boolean runsThere = node.id().equals(service.tiedTo) || service.runsOnlyOn(node.id(), stack);
+    return options.acceptData() && runsThere ? node.id() : null;
+  }
+
   /** With {@code --accept-data}, a move will change the constraints before the update does. */
   private JsonNode preview(PlannedService service, List<Tasks.Task> tasks) {
     JsonNode spec = new ServiceSender(stack, images).preview(service, tasks);
     JsonNode placement = service.deployed.at("/Spec/TaskTemplate/Placement");
-    if (options.acceptData() && service.tiedTo != null && placement.isObject()) {
+    if (acceptedNode(service) != null && placement.isObject()) {
       spec.withObject("/TaskTemplate").set("Placement", placement);
     }
     return spec;
@@ -437,7 +453,7 @@ public final class ComposePlan implements DeployPlan {
   @Override
   public String send(String name, String deploy) {
     PlannedService service = named(name);
-    String accepted = options.acceptData() ? service.tiedTo : null;
+    String accepted = acceptedNode(service);
     if (accepted != null) {
       new AcceptedData(session, stack).moveTo(name, accepted);
     }

@@ -81,10 +81,13 @@ public final class StackFilePlan implements DeployPlan {
           .put(service.path("ID").asText(), service.at("/Spec/Name").asText());
     }
     check = NodeVersions.blockers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
-    if (check != null && !check.errors().isEmpty()) {
+    List<String> errors =
+        new ArrayList<>(RenamedWriters.errors(session.api(), stack, services, removed.values()));
+    errors.addAll(check == null ? List.of() : check.errors());
+    if (!errors.isEmpty()) {
       throw new Failure(
           "the stack cannot be deployed, and nothing was changed:\n  "
-              + String.join("\n  ", check.errors()));
+              + String.join("\n  ", errors));
     }
   }
 

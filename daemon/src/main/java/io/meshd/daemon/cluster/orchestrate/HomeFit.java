@@ -49,7 +49,8 @@ record HomeFit(
       case AT_HOME -> picker.obstacleInPlaceOf(old, service, home);
       case PAUSED -> "it is paused";
       case EXCLUDED ->
-          "the constraints exclude it; " + WaitingSlot.howToMove(service, slot.number, hold);
+          "the constraints exclude it; "
+              + WaitingSlot.howToMove(writers.state(), service, slot.number, hold);
       case LEFT_BEHIND -> WaitingSlot.of(writers, service, slot.number, hold, null).error();
       default -> null;
     };

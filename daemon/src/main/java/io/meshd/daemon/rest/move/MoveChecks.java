@@ -87,6 +87,21 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         : service;
   }
 
+  /** {@link #rewrittenConstraints()} of this slot, and of those that follow these volumes. */
+  List<String> rewrittenConstraints(List<String> volumes) {
+    List<String> lines = new ArrayList<>(rewrittenConstraints());
+    NodeRecord source = slot.state().nodes().get(slot.homeId());
+    if (source == null) {
+      return lines;
+    }
+    for (MovedSlot other : slotsOn(source)) {
+      if (!other.sources().isEmpty() && volumes.containsAll(other.names(other.sources(), source))) {
+        lines.addAll(new MoveChecks(other, target).rewrittenConstraints());
+      }
+    }
+    return lines;
+  }
+
   /** A sentence for each line of the user's file that the move makes outdated. */
   List<String> rewrittenConstraints() {
     List<String> after = Constraint.of(afterMove().spec().taskTemplate());

@@ -31,7 +31,6 @@ record MoveReadiness(NodeReader nodes, MoveChecks checks) {
   void requireForStart() throws InterruptedException {
     MovedSlot slot = checks.slot();
     if (ServiceSpecs.container(slot.service().spec())
-        && !slot.homeId().equals(checks.target().id())
         && slot.tasks().stream().anyMatch(this::runs)) {
       var _ = ask(checks.target(), needsOfTask(false));
     }

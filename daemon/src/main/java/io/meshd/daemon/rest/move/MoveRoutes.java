@@ -14,6 +14,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.source.RecordedSources;
+import io.meshd.daemon.rest.source.VanishedSources;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
@@ -84,7 +85,8 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
       propose(proposer, slot, move);
     }
-    exchange.respond(200, slot.describe(move, warning, checks.rewrittenConstraints(), List.of()));
+    exchange.respond(
+        200, slot.describe(move, warning, checks.rewrittenConstraints(move.volumes()), List.of()));
   }
 
   /** Checks all slots that are to move before it moves any. */
@@ -147,8 +149,25 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     }
     checks.requireUnshared(source, move.volumes());
     checks.requireAtSource(source, inspect(checks, source, move));
+    requireMounted(checks, source, move);
     checks.requireAtTarget(inspect(checks, checks.target(), move), move.id());
     checks.requireOthersCanFollow(source, move.volumes());
+  }
+
+  /** A copy of the empty mount point of a missing disk would pass for the slot's data. */
+  private void requireMounted(MoveChecks checks, NodeRecord source, SlotMove move)
+      throws InterruptedException {
+    for (String volume : move.volumes()) {
+      String loss;
+      try {
+        loss = VanishedSources.lossOf(cluster, source, volume);
+      } catch (IOException e) {
+        loss = "it cannot check volume %s: %s".formatted(volume, e.getMessage());
+      }
+      if (loss != null) {
+        throw checks.refusal("on %s, %s".formatted(source.hostname(), loss));
+      }
+    }
   }
 
   private List<VolumeCalls.Found> inspect(MoveChecks checks, NodeRecord node, SlotMove move)

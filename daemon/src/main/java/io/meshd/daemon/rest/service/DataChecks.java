@@ -31,7 +31,7 @@ record DataChecks(ClusterState state, Instant now) {
   /** Returns the warnings for a new service. */
   List<String> check(ServiceRecord service) {
     SecondWriter second = SecondWriter.of(state, service, now);
-    if (second != null && !second.unavoidable()) {
+    if (second != null && second.refused()) {
       throw ClusterAccess.refused(Outcome.Reason.FAILED_PRECONDITION, second.text());
     }
     return RequestFields.printable(second == null ? List.of() : List.of(second.text()));
@@ -68,7 +68,7 @@ record DataChecks(ClusterState state, Instant now) {
           slot,
           former == null
               ? VolumeHome.on(node.id(), node.hostname())
-              : former.movedTo(node.id(), state.nodes()));
+              : former.movedTo(node.id(), state.nodes()).withOwn(Map.of()));
     }
     return homes;
   }

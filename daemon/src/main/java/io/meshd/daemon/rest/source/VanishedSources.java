@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,6 +114,17 @@ public final class VanishedSources {
                 .formatted(service.name(), node, PlainText.line(loss)));
       }
     }
+  }
+
+  /**
+   * Why the volume on that node is not the data that a slot has written to it; null if it is.
+   *
+   * @throws IOException if the node does not respond
+   */
+  public static @Nullable String lossOf(ClusterAccess cluster, NodeRecord node, String volume)
+      throws IOException, InterruptedException {
+    String loss = ask(cluster, new Query(node, new Source(volume, null, null)));
+    return loss.isEmpty() ? null : PlainText.line(loss);
   }
 
   /** One query for each source that the task's successor would mount on the same node. */

@@ -14,13 +14,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service that would follow a volume to the files on which another stack runs the same program.
- * That is usually one file with a fixed volume name, deployed under two names.
+ * A service that would follow a volume to the files on which a service outside its stack runs the
+ * same program. That is usually one file with a fixed volume name, deployed under two names.
  *
  * @param text names the other writer, and what to do
- * @param unavoidable whether the constraints leave no other node, so that Swarm would do the same
+ * @param refused false if a warning is enough: the constraints leave no other node, the other
+ *     writer is stopped, or neither is in a stack
  */
-public record SecondWriter(String text, boolean unavoidable) {
+public record SecondWriter(String text, boolean refused) {
 
   /**
    * @param service with its new spec
@@ -47,23 +48,31 @@ public record SecondWriter(String text, boolean unavoidable) {
       ServiceRecord other =
           writers
               .writersOn(service, volume, node)
-              .filter(one -> isNew && source.writable() && isRival(state, service, one))
-              .min(Comparator.comparing(ServiceRecord::name))
+              .filter(one -> isNew && source.writable() && isRival(service, one))
+              .min(
+                  Comparator.<ServiceRecord, Boolean>comparing(
+                          one -> !mustAvoid(state, service, one))
+                      .thenComparing(ServiceRecord::name))
               .orElse(null);
       if (other != null) {
         return new SecondWriter(
             "%s would write to volume %s on %s, where %s runs the same image on those files: give the volume another name, mount it with :ro, or add a constraint that names a node"
                 .formatted(service.name(), volume, node.hostname(), other.name()),
-            !LocalVolumes.hasOtherNode(state, service, node.id()));
+            mustAvoid(state, service, other)
+                && LocalVolumes.hasOtherNode(state, service, node.id()));
       }
     }
     return null;
   }
 
-  private static boolean isRival(ClusterState state, ServiceRecord service, ServiceRecord other) {
+  private static boolean isRival(ServiceRecord service, ServiceRecord other) {
     return !ServiceSpecs.job(other.spec())
-        && !Objects.equals(stack(service), stack(other))
-        && repository(service).equals(repository(other))
+        && (stack(service) == null || !Objects.equals(stack(service), stack(other)))
+        && repository(service).equals(repository(other));
+  }
+
+  private static boolean mustAvoid(ClusterState state, ServiceRecord service, ServiceRecord other) {
+    return !Objects.equals(stack(service), stack(other))
         && state.tasks().values().stream()
             .filter(TaskRecord::wanted)
             .anyMatch(task -> task.serviceId().equals(other.id()));
@@ -74,10 +83,7 @@ public record SecondWriter(String text, boolean unavoidable) {
     return labels == null ? null : labels.get(SpecOutline.STACK_LABEL);
   }
 
-  /** The image without its tag and digest, and without the name of Docker's own registry. */
   private static String repository(ServiceRecord service) {
-    return String.valueOf(service.spec().taskTemplate().containerSpec().image())
-        .replaceFirst("(:[^/:@]*)?(@.*)?$", "")
-        .replaceFirst("^(docker\\.io/)?(library/)?", "");
+    return service.spec().taskTemplate().containerSpec().repository();
   }
 }

@@ -34,12 +34,12 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
         continue;
       }
       if (after.reason() == SlotHold.Reason.LEFT_BEHIND) {
-        return "%s would start without the data in its %s, which stayed on %s when the slot moved: %s"
+        return "%1$s would start without the data in its %2$s, which stayed on %3$s when the slot moved: first move it back with its present data by `meshctl service move %1$s %3$s`; to use whatever %4$s has instead, such as a copy that you have made, run `meshctl service move --no-copy %1$s %4$s`"
             .formatted(
                 name,
                 after.describeSources(state, next, slot),
                 WaitingSlot.leftOn(state, after),
-                WaitingSlot.howToReturn(state, name, after));
+                after.homes().getFirst().hostname(state));
       }
       if (after.reason() == SlotHold.Reason.EXCLUDED
           && node != null
@@ -49,7 +49,7 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
                 node.hostname(),
                 name,
                 after.describeSources(state, next, slot),
-                WaitingSlot.howToMove(next, slot, after),
+                WaitingSlot.howToMove(state, next, slot, after),
                 DisposableData.KEY);
       }
     }

@@ -1,5 +1,7 @@
 package io.meshd.daemon.state.volume;
 
+import io.meshd.api.SourceKind;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
@@ -104,21 +106,35 @@ public record WaitingSlot(
   }
 
   /** How a slot gets to another node with its data. */
-  public static String howToMove(ServiceRecord service, long slot, SlotHold hold) {
+  public static String howToMove(
+      ClusterState state, ServiceRecord service, long slot, SlotHold hold) {
     String name = service.name() + "." + slot;
-    Map<String, String> labels = service.spec().labels();
-    boolean ofProject = labels != null && labels.containsKey(ComposeLabels.NODE);
-    if (labels != null
-        && ofProject
-        && Constraint.of(service.spec().taskTemplate())
-            .contains(ComposeLabels.tieTo(String.valueOf(labels.get(ComposeLabels.NODE))))) {
-      return "copy its data while it is stopped, and deploy the project on the new node with --accept-data, or run `meshctl service move --no-copy %s NODE`"
-          .formatted(name);
+    Map<String, String> labels = Objects.requireNonNullElse(service.spec().labels(), Map.of());
+    String project = labels.get(ComposeLabels.NODE);
+    if (project != null
+        && Constraint.of(service.spec().taskTemplate()).contains(ComposeLabels.tieTo(project))) {
+      return howToMoveProject(
+          state, labels.getOrDefault(SpecOutline.STACK_LABEL, ""), project, hold);
     }
-    return !ofProject && hold.sources().stream().allMatch(source -> source.kind().isNamedVolume())
-        ? "move it with its data by `meshctl service move %s NODE`".formatted(name)
-        : "copy its data while it is stopped, and run `meshctl service move --no-copy %s NODE`"
-            .formatted(name);
+    if (project == null && hold.sources().stream().allMatch(one -> one.kind().isNamedVolume())) {
+      return "move it with its data by `meshctl service move %s NODE`".formatted(name);
+    }
+    return "%scopy its data while it is stopped, and run `meshctl service move --no-copy %s NODE`"
+        .formatted(
+            hold.sources().stream().allMatch(one -> one.kind() == SourceKind.FILE)
+                ? "add :ro to the mount if it only reads there, or "
+                : "",
+            name);
+  }
+
+  private static String howToMoveProject(
+      ClusterState state, String stack, String projectNodeId, SlotHold hold) {
+    String node = state.hostname(projectNodeId);
+    if (hold.homes().stream().allMatch(home -> home.nodeId().equals(projectNodeId))) {
+      return ComposeLabels.howToLeave(stack, node);
+    }
+    return "copy its current data to the project's node %1$s and deploy there with --accept-data, or move the label %2$s from %1$s to the node that has that data"
+        .formatted(node, ComposeLabels.PROJECT + stack);
   }
 
   /** The hostname of the node with the first source that a slot has left behind. */
@@ -128,8 +144,8 @@ public record WaitingSlot(
   }
 
   /** How a slot gets back to the data that it has left behind, or goes on without it. */
-  static String howToReturn(ClusterState state, String name, SlotHold hold) {
-    return "to return to that data, scale the service to 0 and run `meshctl service move --no-copy %1$s %2$s`; to use whatever %3$s has, such as a copy that you have made, run `meshctl service move --no-copy %1$s %3$s`"
+  private static String howToReturn(ClusterState state, String name, SlotHold hold) {
+    return "to return to that data, and leave what it has on %3$s, run `meshctl service move --no-copy %1$s %2$s`; to use whatever %3$s has, such as a copy that you have made, run `meshctl service move --no-copy %1$s %3$s`"
         .formatted(name, leftOn(state, hold), hold.homes().getFirst().hostname(state));
   }
 
@@ -154,7 +170,7 @@ public record WaitingSlot(
     String name = service.name() + "." + slot;
     String noCopy = "`meshctl service move --no-copy " + name + " %s`";
     String without = "to start it with whatever another node has, run " + noCopy.formatted("NODE");
-    String with = howToMove(service, slot, hold);
+    String with = howToMove(state, service, slot, hold);
     NodeRecord home = homeNode(state, hold);
     boolean canMove =
         CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
