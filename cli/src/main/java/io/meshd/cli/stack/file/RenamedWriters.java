@@ -2,9 +2,9 @@ package io.meshd.cli.stack.file;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.api.settings.SocketPaths;
 import io.meshd.api.SourceKind;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.settings.SocketPaths;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ClientRequest;
