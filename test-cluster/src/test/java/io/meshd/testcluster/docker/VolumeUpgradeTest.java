@@ -6,13 +6,52 @@ import static io.meshd.testcluster.harness.CommandWait.await;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.managers.ReleasedCluster;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The checks for missing data also cover a task that 0.8 has started, and a backup of 0.8. */
+/**
+ * The rules for data also cover the tasks that earlier releases have started, and their backups.
+ */
 @LongTier
 final class VolumeUpgradeTest {
   private static final String CREATE =
       " service create -q --name db --no-resolve-image --init --mount src=rows,dst=/data busybox sh -c 'touch /data/row; exec sleep 100000'";
+
+  @Test
+  void runningTasksOfThePreviousReleaseGetStoredHolds() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.9", 1, 1, true)) {
+      Cluster cluster = nodes.cluster();
+      await().untilAsserted(() -> cluster.engine("n2", "info").orFail());
+      await().untilAsserted(() -> cluster.engine("n1", "info").orFail());
+      cluster.sh("n1", "touch /etc/app.db");
+      cluster.sh("n2", "touch /etc/app.db");
+      cluster.sh(
+          "n1",
+          """
+          %1$s node update --availability pause n1
+          %1$s %2$s
+          %1$s service create -q --name file --no-resolve-image --init \
+            --mount type=bind,src=/etc/app.db,dst=/app.db busybox sleep 100000
+          %1$s node update --availability active n1
+          """
+              .formatted(nodes.releasedCommand(), CREATE));
+
+      nodes.upgrade("n2", "n1");
+
+      await()
+          .until(
+              () -> cluster.meshctl("n1", "doctor", "--all").out(),
+              doctor -> doctor.contains("file is held on n2 only"));
+      cluster.sh("n1", "meshctl node update --availability drain n2");
+      cluster.sh("n1", "meshctl service scale -d db=2");
+      for (String service : List.of("db", "file")) {
+        await()
+            .until(
+                () -> cluster.sh("n1", "meshctl service ps --no-trunc " + service),
+                tasks -> tasks.contains("waiting for node n2"));
+      }
+    }
+  }
 
   @Test
   void databaseOfEighthReleaseDoesNotStartWithoutItsVolume() throws Exception {
