@@ -125,7 +125,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       RecordedSources.forget(
           cluster, checks.target(), checks.slot().service().id(), checks.slot().number());
     } catch (IOException e) {
-      throw checks.refusal(e.getMessage());
+      throw checks.refusal(ErrorText.of(e));
     }
     SlotMove move = newMove(checks.slot(), checks.target(), List.of());
     propose(proposer, checks.slot(), move);

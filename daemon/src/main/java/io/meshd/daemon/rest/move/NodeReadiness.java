@@ -97,8 +97,9 @@ final class NodeReadiness {
               store.ensure(image, login == null ? null : login.header());
               return true;
             });
-    Future<Boolean> pull = Objects.requireNonNullElse(pulls.putIfAbsent(image, fresh), fresh);
-    if (pull.equals(fresh)) {
+    Future<Boolean> running = pulls.putIfAbsent(image, fresh);
+    Future<Boolean> pull = Objects.requireNonNullElse(running, fresh);
+    if (running == null) {
       Thread.ofVirtual().name("image-pull").start(() -> runAndForget(image, fresh));
     }
     try {
