@@ -228,6 +228,18 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void rollbackOfBothTheNodeAndTheVolumeReturnsToTheData() {
+    givenOnHost2("db", "--mount src=pg16,dst=/rows --constraint node.hostname==host2", "");
+    change(
+        "--mount-add src=pg17,dst=/rows --constraint-rm node.hostname==host2 --constraint-add node.hostname==host3");
+    assertEquals("0/0/1", spread("db"));
+    meshctl("service rollback db");
+    assertEquals(HOME, spread("db"));
+    meshctl("service rollback db");
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
   void serviceThatIsCreatedAgainFindsTheVolumeOfItsPreviousSpec() {
     givenOnHost2("db", "--mount src=pg16,dst=/rows", "");
     change("--mount-add src=pg17,dst=/rows");

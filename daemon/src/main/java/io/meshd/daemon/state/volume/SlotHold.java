@@ -96,7 +96,10 @@ public record SlotHold(
     List<SlotSource> behind =
         local.stream().filter(one -> recorded != null && one.isLeftBehind(recorded)).toList();
     if (recorded != null && !behind.isEmpty()) {
-      return new SlotHold(Reason.LEFT_BEHIND, true, List.of(recorded), behind, null);
+      VolumeHome former = formerHome(state, service, recorded, local);
+      return former != null
+          ? onNode(state, service, former, behind, true, tasks, now)
+          : new SlotHold(Reason.LEFT_BEHIND, true, List.of(recorded), behind, null);
     }
     if (recorded != null && isReleased(service, recorded, tasks)) {
       return new SlotHold(Reason.RELEASED, false, List.of(recorded), local, null);
@@ -125,6 +128,21 @@ public record SlotHold(
         ? staying
         : Objects.requireNonNullElse(
             follow(cluster, service, slot, recorded, local, tasks, now), staying);
+  }
+
+  /**
+   * The node to which a rollback leads after an update has changed both the constraints and the
+   * sources: it has all of the spec's data, and the constraints allow it in place of the home.
+   */
+  private static @Nullable VolumeHome formerHome(
+      ClusterState state, ServiceRecord service, VolumeHome home, List<SlotSource> local) {
+    List<String> nodes =
+        local.stream().flatMap(one -> Stream.ofNullable(one.writtenOn())).distinct().toList();
+    NodeRecord node = nodes.size() == 1 ? state.nodes().get(nodes.getFirst()) : null;
+    VolumeHome former = node == null ? null : VolumeHome.on(node.id(), node.hostname());
+    return former != null && isExcluded(state, service, home) && !isExcluded(state, service, former)
+        ? former
+        : null;
   }
 
   /** The sources by which a slot with that record is held; empty if it is not. */

@@ -1,6 +1,5 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.state.ClusterState;
@@ -64,15 +63,18 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
     ServiceRecord next = old.with(spec);
     for (long slot : LocalVolumes.slotsInUse(state, old)) {
       VolumeHome home = old.homes().get(slot);
-      List<String> shared =
+      List<SlotSource> shared =
           SlotSource.of(next, slot, home).stream()
               .filter(one -> one.writtenOn() != null && !SlotSource.hasSlotInName(one.mount()))
-              .map(one -> String.valueOf(one.mount().source()))
               .toList();
       if (home != null && !shared.isEmpty()) {
         return List.of(
             "only %s.%d stays with its %s on %s: further replicas share those files on that node, and get whatever any other node has under that name"
-                .formatted(old.name(), slot, ServiceVolumes.text(shared), home.hostname(state)));
+                .formatted(
+                    old.name(),
+                    slot,
+                    SlotSource.describe(shared, next, slot, home.node(state)),
+                    home.hostname(state)));
       }
     }
     return List.of();
