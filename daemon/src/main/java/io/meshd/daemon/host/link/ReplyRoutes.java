@@ -121,6 +121,10 @@ public record ReplyRoutes(
     return new ReplyRoutes(ipv4, ipv6, others, nodePorts, clientPorts, control);
   }
 
+  public ReplyRoutes withNodePorts(Set<Integer> others) {
+    return new ReplyRoutes(ipv4, ipv6, nodes, others, clientPorts, control);
+  }
+
   /** Removes everything from a namespace whose overlay interface is gone. */
   public static ReplyRoutes none() {
     Overlay ipv6 = Ipv6Interface.possible() ? new Overlay("::", List.of(), "", null) : null;

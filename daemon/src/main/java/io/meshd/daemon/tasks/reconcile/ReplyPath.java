@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,6 +56,9 @@ final class ReplyPath implements AutoCloseable {
   private final Map<Integer, NetlinkWatch> watches = new HashMap<>();
   private final AtomicBoolean changed = new AtomicBoolean();
 
+  /** The UDP ports to which nodes connect, including nodes that have not learned of a change. */
+  private final Set<Integer> nodePorts = new HashSet<>();
+
   /** The input of the last update; null before the first, and after a failure. */
   private @Nullable Input last;
 
@@ -64,6 +68,7 @@ final class ReplyPath implements AutoCloseable {
   private @Nullable ReplyMarks marks;
   private List<Long> handles = List.of();
   private long nodesWantedNanos;
+  private long nodePortsWantedNanos;
   private long pausedUntilNanos;
 
   /** {@code inode}: of the namespace. A container's path has its PID, which may be reused. */
@@ -86,6 +91,7 @@ final class ReplyPath implements AutoCloseable {
   /** Keeps the routes to the nodes for a while longer, although no port may ask for them. */
   void expectNodes() {
     nodesWantedNanos = nanos.getAsLong();
+    nodePortsWantedNanos = nodesWantedNanos;
   }
 
   /**
@@ -177,7 +183,14 @@ final class ReplyPath implements AutoCloseable {
             && (!mayExpire
                 || began - nodesWantedNanos < LINGER_NANOS
                 || isConnected(netns, routes, input.nodes));
-    ReplyRoutes needed = outlasts ? routes.withNodes(input.nodes) : routes;
+    if (before != null && !routes.nodePorts().containsAll(before.nodePorts())) {
+      nodePortsWantedNanos = began;
+    } else if (mayExpire && began - nodePortsWantedNanos >= LINGER_NANOS) {
+      nodePorts.clear();
+    }
+    nodePorts.addAll(routes.nodePorts());
+    ReplyRoutes needed =
+        (outlasts ? routes.withNodes(input.nodes) : routes).withNodePorts(Set.copyOf(nodePorts));
     List<String> byRule = needed.nodesByRule(now, input.resolvers);
     boolean inherited = before == null && !clean;
     clean = false;

@@ -310,6 +310,26 @@ class ReplyPathTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void udpRepliesReturnToANodeThatMayNotKnowOfTheChange(boolean otherPortStays) throws Exception {
+    connect();
+    update(routes(NODES, Set.of(), false).withNodePorts(Set.of(5060)));
+    ReplyRoutes changed = routes(otherPortStays ? NODES : List.of(), Set.of(), false);
+    try (DatagramSocket server = udp(task, null, 5060);
+        DatagramSocket node = udp(mesh, "10.0.0.2", 40000)) {
+      update(changed);
+      assertReplies(server, node, "10.0.1.3");
+      skippedNanos = TimeUnit.MINUTES.toNanos(1);
+      path.expectNodes();
+      update(changed);
+      assertReplies(server, node, "10.0.1.3");
+    }
+    skippedNanos = TimeUnit.MINUTES.toNanos(2);
+    update(changed);
+    assertFalse(ours().contains("sport 5060"), ours());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void serverStillSendsToTheSilentClientsOfRelease09(boolean ipv6) throws Exception {
     connect();
     // A container tracks connections, because of the Engine's NAT for DNS.
