@@ -254,8 +254,10 @@ class RandomDisksTest extends RandomNodes {
         withdrawals.add(oracle.choose(other, slot, host));
       }
     }
-    String line = "service move -d --no-copy %s %s.%d %s";
-    if (command(line.formatted(all ? "--all" : "", names.get(kind), slot, host)).exitCode() != 0) {
+    String line =
+        "service move -d --no-copy %s %s.%d %s"
+            .formatted(all ? "--all" : "", names.get(kind), slot, host);
+    if (command(line).exitCode() != 0) {
       withdrawals.forEach(Runnable::run);
       return false;
     }
