@@ -4,6 +4,8 @@ import io.meshd.api.Signals;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a signal to this process until it is closed. */
@@ -57,10 +59,20 @@ public final class SignalHandler implements AutoCloseable {
 
   /** Ends meshctl at Ctrl-C with the shell's code for that, because the operation ends too. */
   public static SignalHandler failing(PrintStream err, String advice) {
+    return failing(err, () -> advice);
+  }
+
+  /**
+   * The same after a clean-up, which returns what to print. A second Ctrl-C does not wait for it.
+   */
+  public static SignalHandler failing(PrintStream err, Supplier<String> cleanUp) {
+    AtomicBoolean begun = new AtomicBoolean();
     return new SignalHandler(
         INTERRUPT,
         () -> {
-          err.println(System.lineSeparator() + advice);
+          if (!begun.getAndSet(true)) {
+            err.println(System.lineSeparator() + cleanUp.get());
+          }
           err.flush();
           Runtime.getRuntime().halt(130);
         });

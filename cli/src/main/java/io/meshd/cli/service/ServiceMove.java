@@ -22,8 +22,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -53,6 +56,11 @@ public final class ServiceMove extends CliCommand {
       names = {"-q", "--quiet"},
       description = "Suppress progress output")
   boolean quiet;
+
+  /** Held during a request that may begin the move. */
+  private final Lock beginning = new ReentrantLock(true);
+
+  private volatile Moves.@Nullable Move begun;
 
   @Override
   public Arguments rule() {
@@ -102,18 +110,19 @@ public final class ServiceMove extends CliCommand {
   }
 
   private void move(Progress progress) {
-    Moves.Move move = begin(progress);
-    warn(move);
-    SlotWatch watch = new SlotWatch(session(), move, progress);
-    if (!move.volumes().isEmpty()) {
-      String unfinished =
-          "If %1$s stays stopped, run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`."
-              .formatted(move.name(), move.to());
-      try (SignalHandler _ = SignalHandler.failing(session().err(), unfinished)) {
-        watch.awaitStop();
-        copy(move, progress);
+    Moves.Move move;
+    SlotWatch watch;
+    try (SignalHandler _ = SignalHandler.failing(session().err(), this::cancelAtSignal)) {
+      move = begin(progress);
+      warn(move);
+      watch = new SlotWatch(session(), move, progress);
+      try {
+        if (!move.volumes().isEmpty()) {
+          watch.awaitStop();
+          copy(move, progress);
+        }
       } catch (Failure e) {
-        undo(move, progress, e.text(), unfinished);
+        undo(move, progress, e.text(), unfinished(move));
       }
     }
     try {
@@ -136,17 +145,51 @@ public final class ServiceMove extends CliCommand {
         .collect(Collectors.joining());
   }
 
+  private static String unfinished(Moves.Move move) {
+    return "If %1$s stays stopped, run `meshctl service move %1$s %2$s` again, or `meshctl service move --cancel %1$s`."
+        .formatted(move.name(), move.to());
+  }
+
+  /**
+   * Waits for the response to {@link #begin}, which may stop the task, and then cancels the move.
+   */
+  @SuppressWarnings("LockNotBeforeTry") // the lock is never released
+  private String cancelAtSignal() {
+    session().err().println(System.lineSeparator() + "Cancelling the move...");
+    session().err().flush();
+    beginning.lock(); // meshctl ends next, and must send no further request
+    Moves.Move move = begun;
+    if (move == null || move.volumes().isEmpty()) {
+      return move == null ? "Nothing was changed." : result(move, false);
+    }
+    try {
+      Moves.Move ended =
+          api()
+              .post(
+                  path(move.name(), "cancel-move") + "?move=" + move.id(), null, Moves.Move.class);
+      warn(ended);
+      return ended.fromId().equals(move.toId()) ? result(move, false) : cancelled(ended);
+    } catch (Failure e) {
+      return e.text() + "\n" + unfinished(move);
+    }
+  }
+
   /** Repeats the request while the target pulls the image, during which nothing stops. */
   private Moves.Move begin(Progress progress) {
     Moves.Request request = new Moves.Request(argument(1), noCopy, all ? true : null);
     while (true) {
+      beginning.lock();
       try {
-        return api().post(path(argument(0), "move"), request, Moves.Move.class);
+        Moves.Move move = api().post(path(argument(0), "move"), request, Moves.Move.class);
+        begun = move;
+        return move;
       } catch (ApiFailure e) {
         if (e.status() != Moves.PULLING) {
           throw e;
         }
         progress.show("image", "pulling on " + argument(1));
+      } finally {
+        beginning.unlock();
       }
     }
   }

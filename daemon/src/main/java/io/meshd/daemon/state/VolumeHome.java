@@ -215,6 +215,10 @@ public record VolumeHome(
     return new VolumeHome(nodeId, left, releasedTask, found, hostname, copies, own, superseded);
   }
 
+  public VolumeHome withoutSuperseded() {
+    return new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, own, null);
+  }
+
   public VolumeHome withoutCopyOn(String id) {
     Map<String, String> old = oldCopies();
     old.remove(id);

@@ -1,13 +1,17 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.machine.RestoredState;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class VolumeCommandsTest extends MeshctlOnSimulation {
   private static final String ROWS = "--mount src=rows,dst=/rows";
 
+  private volatile String volume = "rows";
   private volatile String driver = "local";
   private volatile String withoutTheCall = "";
 
@@ -37,8 +42,8 @@ class VolumeCommandsTest extends MeshctlOnSimulation {
       return super.fromNode(node, path, limit);
     }
     String list =
-        "{\"volumes\":[{\"name\":\"rows\",\"driver\":\"%s\",\"copy\":true,\"users\":[]}],\"warnings\":[]}"
-            .formatted(driver);
+        "{\"volumes\":[{\"name\":\"%s\",\"driver\":\"%s\",\"copy\":true,\"users\":[]}],\"warnings\":[]}"
+            .formatted(volume, driver);
     String response = path.contains("/list") ? list : "\"rows\"";
     return new ByteArrayInputStream(response.getBytes(StandardCharsets.UTF_8));
   }
@@ -93,6 +98,40 @@ class VolumeCommandsTest extends MeshctlOnSimulation {
     meshctl("service rm other");
     pass(60);
     run("volume rm --node host2 rows").assertFails("may have been used since", "--force");
+  }
+
+  @Test
+  void restoredClusterCallsNoCopySuperseded() {
+    beginMoveToHost3();
+    endMove();
+    StateMachine restored = new StateMachine();
+    RestoredState.commands(machine.state(), simulation.at(), 1 << 20).forEach(restored::apply);
+    ServiceRecord db = restored.state().services().values().iterator().next();
+    assertFalse(Objects.requireNonNull(db.homes().get(1L)).superseded("n2", "rows"));
+  }
+
+  @Test
+  void copiedVolumeThatTheServiceOnlyReadsIsSupersededToo() {
+    meshctl("service rm db");
+    meshctl("node update --availability pause host3");
+    givenService("db", "--mount src=own,dst=/own " + ROWS + ",readonly", "v1");
+    meshctl("node update --availability active host3");
+    machine.done(new Command.ForgetVolumes(simulation.at(), "n2", List.of("rows")));
+    beginMoveToHost3();
+    endMove();
+    assertEquals("rows", meshctl("volume rm --node host2 rows"));
+  }
+
+  @Test
+  void volumeOfASlotThatWasScaledAwayNeedsForce() {
+    meshctl("service rm db");
+    String mount = "--mount src=rows{{.Task.Slot}},dst=/rows";
+    givenService("db", "--replicas 2 --constraint node.hostname==host3 " + mount, "v1");
+    volume = "rows2";
+    run("volume rm --force --node host3 rows2").assertFails("it holds service db");
+    meshctl("service scale db=1");
+    run("volume rm --node host3 rows2").assertFails("--force");
+    meshctl("volume rm --force --node host3 rows2");
   }
 
   @Test

@@ -120,6 +120,26 @@ final class VanishedDataTest {
   }
 
   @Test
+  void copyThatIsRemovedBeforeItsFirstUseHasVanished() {
+    create("idle", "archive");
+    cluster.sh("n1", "meshctl service scale idle=0 && meshctl service move -q idle n1");
+    cluster.sh("n1", "docker volume rm archive && meshctl service scale -d idle=1");
+    awaitSays("meshctl service ps --no-trunc idle", 0, "Rejected", "no longer exists");
+    cluster.sh("n1", "meshctl service rm idle");
+  }
+
+  @Test
+  void taskThatMountsTheDiskItselfStartsWithoutIt() {
+    cluster.sh("n2", "cd /var/lib; mkdir pool pool.disk; mount --bind pool.disk pool");
+    createWith("media", "type=bind,src=/var/lib/pool", "sleep 100000");
+    cluster.sh("n1", "meshctl service scale media=0");
+    cluster.sh(
+        "n2", "umount -l /var/lib/pool; mount --make-rshared $(findmnt -no TARGET -T /var/lib)");
+    createWith("mounter", "type=bind,src=/var/lib/pool,bind-propagation=rshared", "sleep 100000");
+    cluster.sh("n1", "meshctl service rm media mounter");
+  }
+
+  @Test
   void keptContainerWaitsForItsDirectory() {
     ProjectDirectory project = ProjectDirectory.create(cluster, "shop");
     project.write(

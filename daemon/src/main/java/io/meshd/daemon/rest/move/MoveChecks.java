@@ -87,19 +87,17 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         : service;
   }
 
-  /** {@link #rewrittenConstraints()} of this slot, and of those that follow these volumes. */
-  List<String> rewrittenConstraints(List<String> volumes) {
-    List<String> lines = new ArrayList<>(rewrittenConstraints());
+  /** The slot, and the others on its node that have nothing but these volumes. */
+  List<MovedSlot> withCompanions(List<String> volumes) {
     NodeRecord source = slot.state().nodes().get(slot.homeId());
-    if (source == null) {
-      return lines;
+    List<MovedSlot> all = new ArrayList<>(List.of(slot));
+    if (source != null) {
+      slotsOn(source).stream()
+          .filter(other -> !other.sources().isEmpty())
+          .filter(other -> volumes.containsAll(other.names(other.sources(), source)))
+          .forEach(all::add);
     }
-    for (MovedSlot other : slotsOn(source)) {
-      if (!other.sources().isEmpty() && volumes.containsAll(other.names(other.sources(), source))) {
-        lines.addAll(new MoveChecks(other, target).rewrittenConstraints());
-      }
-    }
-    return lines;
+    return all;
   }
 
   /** A sentence for each line of the user's file that the move makes outdated. */

@@ -27,9 +27,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The leader's part of a move. A client begins it, waits until the task has ended, and then has it
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * on any later leader. A copy that fails cancels the move, so the task starts where it was.
  */
 public record MoveRoutes(ClusterAccess cluster, Ids ids) {
+  private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
+
   /** Removing a large copy takes time, and a forwarded call must respond within 30 seconds. */
   private static final Duration DISCARD_LIMIT = Duration.ofSeconds(20);
 
@@ -83,10 +88,19 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       move = newMove(slot, target, checks.volumes(checks.source()));
       checkVolumes(checks, move);
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
+      AtomicBoolean gone = new AtomicBoolean();
+      exchange.onDisconnect(() -> gone.set(true));
+      if (gone.get()) {
+        // Nobody would start the copy for which the task stops.
+        throw checks.refusal("the client has disconnected");
+      }
       propose(proposer, slot, move);
     }
-    exchange.respond(
-        200, slot.describe(move, warning, checks.rewrittenConstraints(move.volumes()), List.of()));
+    List<String> notes =
+        checks.withCompanions(move.volumes()).stream()
+            .flatMap(one -> new MoveChecks(one, target).rewrittenConstraints().stream())
+            .toList();
+    exchange.respond(200, slot.describe(move, warning, notes, List.of()));
   }
 
   /** Checks all slots that are to move before it moves any. */
@@ -217,12 +231,28 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
               MovedSlot.find(proposer.state(), slot.service().id() + "." + slot.number());
           checkStopped(now, move, slot);
           end(proposer, now, move, false);
+          recordCopies(new MoveChecks(now, target), move);
         }
       } catch (ApiException e) {
         last = Moves.Report.failed(e.text());
       }
       ReportLines.write(
           out, last.step() == Moves.Step.DONE ? last : giveUp(proposer, slot, move, last));
+    }
+  }
+
+  /** A failure leaves the move as it is: the target records the volumes at a task's start too. */
+  private void recordCopies(MoveChecks checks, SlotMove move) throws InterruptedException {
+    for (MovedSlot one : checks.withCompanions(move.volumes())) {
+      List<String> own =
+          one.names(one.ownSources(), checks.target()).stream()
+              .filter(move.volumes()::contains)
+              .toList();
+      try {
+        RecordedSources.add(cluster, checks.target(), one.service().id(), one.number(), own);
+      } catch (IOException e) {
+        LOG.warn("cannot record the copied volumes of {}: {}", one.name(), ErrorText.of(e));
+      }
     }
   }
 

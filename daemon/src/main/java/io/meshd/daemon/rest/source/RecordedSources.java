@@ -10,17 +10,24 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The call by which the leader ends a slot's wait for data that has vanished from a node. */
+/** The calls by which the leader tells a node which data a moved slot has there. */
 public final class RecordedSources {
   private record Slot(@Nullable String serviceId, long number) {}
 
   private static final NodeCall<Slot> CALL =
       NodeCall.of(Routes.Access.MANAGERS, "used-sources/forget", CommandFormat.HELD_FILES)
           .withJson(Slot.class);
+
+  private record Copies(@Nullable String serviceId, long number, @Nullable List<String> volumes) {}
+
+  private static final NodeCall<Copies> ADD =
+      NodeCall.of(Routes.Access.MANAGERS, "used-sources/add", CommandFormat.HELD_FILES)
+          .withJson(Copies.class);
 
   private RecordedSources() {}
 
@@ -35,6 +42,25 @@ public final class RecordedSources {
           containers.get().forgetSources(slot.serviceId, slot.number);
           exchange.respond(200, Map.of());
         });
+    ADD.serve(
+        routes,
+        (exchange, copies) -> {
+          if (copies == null || copies.serviceId == null || copies.volumes == null) {
+            throw new ApiException(400, "invalid request: expected a service ID and volumes");
+          }
+          containers.get().recordCopies(copies.serviceId, copies.number, copies.volumes);
+          exchange.respond(200, Map.of());
+        });
+  }
+
+  /** Makes the node notice if a slot's copied volumes vanish before a task has run on them. */
+  public static void add(
+      ClusterAccess cluster, NodeRecord node, String serviceId, long slot, List<String> volumes)
+      throws IOException, InterruptedException {
+    try (InputStream response =
+        ADD.open(cluster.nodes(), node, new Copies(serviceId, slot, volumes), NodeReader.LIMIT)) {
+      var _ = response.readNBytes(1024);
+    }
   }
 
   /**

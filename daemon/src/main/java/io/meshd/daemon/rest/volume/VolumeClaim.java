@@ -77,8 +77,9 @@ record VolumeClaim(
       slots.addAll(service.moves().keySet());
       tasks.stream().filter(TaskRecord::wanted).forEach(task -> slots.add(task.slot()));
       if (slots.isEmpty()) {
-        slots.add(ServiceSpecs.job(service.spec()) ? 0L : 1L);
+        slots.add(LocalVolumes.firstSlot(service));
       }
+      slots.removeIf(slot -> isScaledAway(service, slot));
       for (long slot : slots) {
         List<TaskRecord> own = tasks.stream().filter(task -> task.slot() == slot).toList();
         SlotHold hold =
@@ -89,6 +90,17 @@ record VolumeClaim(
                 Stream.ofNullable(move).map(one -> VolumeHome.on(one.to(), null)))
             .forEach(home -> addHold(service, slot, home, hold.sources()));
       }
+    }
+
+    /** Whether the service runs with fewer replicas now, and without that slot. */
+    private boolean isScaledAway(ServiceRecord service, long slot) {
+      long replicas = ServiceSpecs.replicas(service.spec());
+      return replicas > 0
+          && service.homes().size() > replicas
+          && service.jobStatus() == null
+          && service.homes().containsKey(slot)
+          && !service.moves().containsKey(slot)
+          && !LocalVolumes.slotsInUse(state, service).contains(slot);
     }
 
     private void addHold(
@@ -105,12 +117,17 @@ record VolumeClaim(
     }
 
     void addHome(ServiceRecord service, long slot, VolumeHome home) {
-      addHold(service, slot, home, SlotHold.ownSources(state, service, slot, home));
+      if (!isScaledAway(service, slot)) {
+        addHold(service, slot, home, SlotHold.ownSources(state, service, slot, home));
+      }
       Set<String> written = new TreeSet<>(home.ownSources().keySet());
       for (Containers.Mount mount : volumes(service.spec().taskTemplate())) {
         String source = String.valueOf(mount.source());
         add(Kind.MOUNTED, name(source, service, slot, home.nodeId()), home, service, home);
-        if (!Boolean.TRUE.equals(mount.readOnly())) {
+        boolean copied =
+            home.oldCopies().keySet().stream()
+                .anyMatch(id -> home.superseded(id, name(source, service, slot, id)));
+        if (copied || !Boolean.TRUE.equals(mount.readOnly())) {
           written.add(source);
         }
       }

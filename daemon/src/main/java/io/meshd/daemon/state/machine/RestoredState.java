@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.machine;
 
+import com.google.common.collect.Maps;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
@@ -16,6 +17,7 @@ import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.state.format.StateDelta;
@@ -80,7 +82,7 @@ public final class RestoredState {
     RestoredState restored = new RestoredState(at, state.version() + History.GAP, maxBytes);
     restored.add(state.networks(), p -> p.networks);
     restored.add(state.nodeLocalNetworks(), p -> p.nodeLocalNetworks);
-    restored.add(state.services(), p -> p.services);
+    restored.add(withoutSuperseded(state.services()), p -> p.services);
     restored.add(state.tasks(), p -> p.tasks);
     restored.add(state.endpoints(), p -> p.endpoints);
     restored.add(state.nodeAddresses(), p -> p.nodeAddresses);
@@ -92,7 +94,21 @@ public final class RestoredState {
     return restored.commands;
   }
 
-  private <V> void add(PMap<String, V> records, Function<Pieces, Map<String, V>> place) {
+  /** A slot may have moved since the backup, so an old copy may be the newest one again. */
+  private static Map<String, ServiceRecord> withoutSuperseded(Map<String, ServiceRecord> services) {
+    return Maps.transformValues(
+        services,
+        service -> {
+          ServiceRecord.Edit edit = service.new Edit();
+          if (service.volumeHomes() != null) {
+            edit.volumeHomes =
+                Map.copyOf(Maps.transformValues(service.homes(), VolumeHome::withoutSuperseded));
+          }
+          return edit.build();
+        });
+  }
+
+  private <V> void add(Map<String, V> records, Function<Pieces, Map<String, V>> place) {
     for (Map.Entry<String, V> record : new TreeMap<>(records).entrySet()) {
       int size = StateCodec.encodedBytes(record.getValue()) + record.getKey().length();
       if (bytes > 0 && bytes + size > maxBytes) {

@@ -328,6 +328,11 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     return containers.sources.findLoss(source);
   }
 
+  /** Records the volumes that a move has copied here as the slot's data. Blocks. */
+  public void recordCopies(String serviceId, long slot, List<String> volumes) throws IOException {
+    containers.sources.recordCopies(serviceId, slot, volumes);
+  }
+
   /** Lets the slot start with whatever this node has in its sources now. Blocks. */
   public void forgetSources(String serviceId, long slot) throws IOException {
     containers.sources.forget(serviceId, slot);

@@ -153,6 +153,13 @@ public final class UsedSources {
     }
   }
 
+  /** Records the volumes that a move has copied here, on which no task may start for long. */
+  void recordCopies(String serviceId, long slot, List<String> volumes) throws IOException {
+    Map<String, Mark> found = new LinkedHashMap<>();
+    volumes.forEach(name -> found.put(digest(new Source(name, null, null)), Mark.NONE));
+    add(new HeldSlots.Slot(serviceId, slot, Instant.now().toString()), found);
+  }
+
   /** Lets the slot start with whatever this node has in its sources now. */
   synchronized void forget(String serviceId, long slot) throws IOException {
     put(new Entry(new HeldSlots.Slot(serviceId, slot, Instant.now().toString()), List.of(), null));
@@ -174,7 +181,8 @@ public final class UsedSources {
    */
   void requirePresent(DesiredTask task) throws IOException {
     for (Containers.Mount mount : mounts(task)) {
-      String loss = covers(mount) ? findLoss(Source.of(mount)) : null;
+      boolean mayMountIt = sharesMounts(mount) && marks.of(Source.of(mount)) != null;
+      String loss = covers(mount) && !mayMountIt ? findLoss(Source.of(mount)) : null;
       if (loss != null) {
         throw new RefusedException(409, loss);
       }
@@ -194,6 +202,13 @@ public final class UsedSources {
                 .formatted(mount.source(), corrupt));
       }
     }
+  }
+
+  /** A container such as mergerfs has such a bind in order to mount the disk there itself. */
+  private static boolean sharesMounts(Containers.Mount mount) {
+    Containers.BindOptions options = mount.bindOptions();
+    return options != null
+        && List.of("shared", "rshared").contains(String.valueOf(options.propagation()));
   }
 
   /** Says which slot has lost its data in that source, and what to do; null if none has. */
