@@ -289,7 +289,10 @@ class ServiceRunTest extends ComposeOnSimulation {
       case "down" -> loseNode(2);
       case "drain" -> meshctl("node update --availability drain host2");
       case "old" -> describeNode(2, "meshd.log-format", "16");
-      default -> meshctl("service update -d --constraint-add node.hostname!=host2 db");
+      default -> {
+        meshctl("service update -d --constraint-add node.labels.retired!=yes db");
+        meshctl("node update --label-add retired=yes host2");
+      }
     }
     assertRefused("db v2", "host2", why);
   }

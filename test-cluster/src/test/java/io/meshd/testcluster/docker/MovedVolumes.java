@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -47,9 +48,23 @@ record MovedVolumes(Cluster cluster) {
     in(from, volume, "truncate -s 500G zz");
     Process command =
         cluster.background(
-            cluster.state().resolve("move.log"), "n1", "meshctl", "service", "move", service, to);
+            cluster.state().resolve("move.log"),
+            "n1",
+            "env",
+            "--default-signal=INT",
+            "meshctl",
+            "service",
+            "move",
+            service,
+            to);
     await().untilAsserted(() -> in(to, volume, "test -s zz"));
     return command;
+  }
+
+  /** Sends SIGINT to meshctl, which is a child of nsenter. */
+  static void interrupt(Process command) throws IOException, InterruptedException {
+    long pid = command.descendants().findFirst().orElseThrow().pid();
+    new ProcessBuilder("sh", "-c", "kill -INT " + pid).start().waitFor();
   }
 
   /** Kills a command, whose process is a child of nsenter. */

@@ -4,6 +4,7 @@ import static io.meshd.testcluster.docker.MovedVolumes.assertRefused;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.docs.DocTerminal;
@@ -114,7 +115,7 @@ class ServiceMoveTest {
 
   @Test
   @Order(2)
-  void sourceServesOnlyTheMovesTargetAndAKilledCommandCancels() throws InterruptedException {
+  void sourceServesOnlyTheMovesTargetAndAKilledCommandCancels() throws Exception {
     cluster.sh("n2", "docker volume create private");
     Process copying = moves.startMove("store", "rows", "n2", "n3");
 
@@ -131,6 +132,13 @@ class ServiceMoveTest {
         "/dev\n/proc\n/volume",
         cluster.sh("n3", inTar + "find / /etc/hosts -maxdepth 1 -writable ! -name pipe | sort"));
     MovedVolumes.kill(copying);
+    moves.awaitUndone("store", "n2", "n3");
+
+    Process interrupted = moves.startMove("store", "rows", "n2", "n3");
+    MovedVolumes.interrupt(interrupted);
+    assertNotEquals(0, interrupted.waitFor());
+    String log = Files.readString(cluster.state().resolve("move.log"));
+    assertTrue(log.contains("The move was cancelled, and store.1 stays on n2"), log);
     moves.awaitUndone("store", "n2", "n3");
   }
 
