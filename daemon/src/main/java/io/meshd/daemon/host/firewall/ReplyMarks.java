@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A UDP server on an unbound socket sends replies like its own datagrams, from the address of
  *       its default route. So the table remembers each client's address and port, and gives the
  *       datagrams to those the overlay address as their source. A socket that the server connects
- *       to a client gets that address for good, so the client's datagrams get it as their
+ *       to a client gets the egress address for good, so the client's datagrams get it as their
  *       destination.
  *   <li>Replies on connections that the task passes on by destination NAT, as a nested Engine or a
  *       VPN gateway does, get the overlay address only after they are routed.
@@ -34,9 +35,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param device the index of the overlay's interface
  * @param translated whether replies through the task's NAT need a mark
- * @param sources the IPv4 addresses of the task's default routes
+ * @param egress the task's IPv4 egress address; null if it has none
  */
-public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, List<String> sources) {
+public record ReplyMarks(
+    ReplyRoutes routes, int device, boolean translated, @Nullable String egress) {
   private static final Logger LOG = LoggerFactory.getLogger(ReplyMarks.class);
   private static final String NAME = "meshd_replies";
 
@@ -84,16 +86,17 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
           + " meta l4proto udp ct original proto-dst $ports goto remember_$ip";
 
   /**
-   * Tries each default source, unless a socket is bound or connected on the overlay address. Only a
-   * client that has reached a socket there gets this far, so a server that is bound to a tunnel's
-   * address stays closed to the port. Over IPv6 this would lose fragmented datagrams: the kernel
-   * either cannot reassemble them afterwards, or finds their checksum wrong.
+   * Tries the egress address, unless a socket is bound or connected on the overlay address. The
+   * lookup cannot tell a connected socket from a bound one. So it is only for clients that have
+   * already reached a socket, and never for a tunnel's address, on which a server may have a socket
+   * for trusted peers. Over IPv6 this would lose fragmented datagrams: the kernel either cannot
+   * reassemble them afterwards, or finds their checksum wrong.
    */
   private static final String CONNECTED =
       """
       chain connected_$ip {
         socket wildcard 0 return
-        $tries
+        $ip daddr set $egress socket wildcard 0 return
         $ip daddr set $address
       }
       """;
@@ -151,11 +154,11 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
   /** Replaces the rules in one transaction, and keeps the clients that they have remembered. */
   public void apply(Path netns) throws IOException {
     try {
-      script("$ip saddr set $address", sources, CONNECTED).apply(netns);
+      script("$ip saddr set $address", egress, "").apply(netns);
     } catch (LinuxException e) {
       // Newer kernels refuse to rewrite headers in a user namespace. NAT needs a conntrack zone
       // apart from the request's, so the task's firewall then takes the reply for a new flow.
-      script("ct zone set $mark", List.of(), SOURCE_NAT).apply(netns);
+      script("ct zone set $mark", null, SOURCE_NAT).apply(netns);
       LOG.info(
           "UDP replies in {} use NAT, because headers cannot be rewritten: {}",
           netns,
@@ -164,8 +167,9 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
   }
 
   /**
-   * Adds the clients that connection tracking knows, because the rules of meshd 0.9 needed no list
-   * of them. Without that, a server could send to a client only after the client's next datagram.
+   * Adds the clients that connection tracking has seen the server answer, because the rules of
+   * meshd 0.9 needed no list of them. Without that, a server could send to a client only after the
+   * client's next datagram.
    */
   public void rememberTrackedClients(Path netns) {
     List<Integer> ports = routes.clientPorts("udp");
@@ -174,7 +178,7 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
     }
     try {
       String commands =
-          RemoteAddresses.udpFlows(netns).stream()
+          RemoteAddresses.answeredUdpFlows(netns).stream()
               .filter(flow -> ports.contains(flow.server().getPort()))
               .flatMap(flow -> overlays().flatMap(overlay -> addition(flow, overlay)))
               .limit(MOST_TRACKED)
@@ -200,7 +204,7 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
         : Stream.empty();
   }
 
-  private NftScript script(String rewrite, List<String> tried, String chains) {
+  private NftScript script(String rewrite, @Nullable String tried, String chains) {
     List<Integer> ports = routes.clientPorts("udp");
     String template =
         ((ports.isEmpty() ? "" : SETS + UDP + chains) + (translated ? NAT : ""))
@@ -212,7 +216,9 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
             .replace("$mark", Integer.toString(ReplyRoutes.REPLY_MARK))
             .replace("$translated", Integer.toString(ReplyRoutes.TRANSLATED_MARK));
     String body =
-        overlays().map(overlay -> fill(template, tried, overlay)).collect(Collectors.joining());
+        overlays()
+            .map(overlay -> fill(template, ports.isEmpty() ? null : tried, overlay))
+            .collect(Collectors.joining());
     return new NftScript(
         "add table inet %1$s\nflush table inet %1$s\ntable inet %1$s {\n%2$s}\n"
             .formatted(NAME, body));
@@ -230,15 +236,11 @@ public record ReplyMarks(ReplyRoutes routes, int device, boolean translated, Lis
     return Stream.concat(Stream.of(routes.ipv4()), Stream.ofNullable(routes.ipv6()));
   }
 
-  private static String fill(String template, List<String> tried, Overlay overlay) {
-    String tries =
-        (overlay.isIpv6() ? Stream.<String>empty() : tried.stream())
-            .map(source -> "ip daddr set " + source + " socket wildcard 0 return\n")
-            .collect(Collectors.joining());
-    return template
-        .replace("$connected", tries.isEmpty() ? "" : TO_CONNECTED)
-        .replace("$delivered", tries.isEmpty() ? "" : "socket wildcard { 0, 1 }")
-        .replace("$tries", tries)
+  private static String fill(String template, @Nullable String tried, Overlay overlay) {
+    String other = overlay.isIpv6() ? null : tried;
+    return (other == null ? template : template + CONNECTED.replace("$egress", other))
+        .replace("$connected", other == null ? "" : TO_CONNECTED)
+        .replace("$delivered", other == null ? "" : "socket wildcard { 0, 1 }")
         .replace("$ip", family(overlay))
         .replace("$type", overlay.isIpv6() ? "ipv6_addr" : "ipv4_addr")
         .replace("$address", overlay.address())

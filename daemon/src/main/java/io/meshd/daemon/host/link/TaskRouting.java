@@ -11,12 +11,10 @@ import io.meshd.dataplane.sys.netlink.RouteMessages;
 import io.meshd.dataplane.sys.netlink.RouteMessages.Found;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +40,6 @@ public record TaskRouting(
 
   /** The priority of the kernel's last rule. */
   private static final int KERNEL_LAST = 32767;
-
-  /** Bounds the socket lookups for each datagram of a client. */
-  private static final int MOST_SOURCES = 8;
 
   public static TaskRouting read(Path netns, String address) throws IOException {
     IpPrefix own = IpPrefix.parse(address);
@@ -126,24 +121,16 @@ public record TaskRouting(
     return Cidr.parse(prefix.address() + "/" + prefix.length());
   }
 
-  /**
-   * The addresses that the task's default routes give to an unbound socket: those of its egress,
-   * and of a tunnel for all destinations. OpenVPN routes the two halves of the address space.
-   */
-  public List<String> defaultSources() {
-    Set<Integer> devices =
-        ownRoutes()
-            .filter(route -> route.type() == IpRoute.UNICAST && route.destination().length() <= 1)
-            .filter(route -> !isOnOverlay(route))
-            .map(Found::device)
-            .collect(Collectors.toSet());
-    return routes.stream()
-        .filter(route -> route.type() == IpRoute.LOCAL && devices.contains(route.device()))
+  /** The task's address on the veth with its default route; null if it has no such egress. */
+  public @Nullable String egressAddress() {
+    return ownRoutes()
+        .filter(route -> route.table() == IpRule.MAIN && route.isDefault())
+        .filter(route -> isOnVeth(route) && !isOnOverlay(route))
+        .flatMap(egress -> routes.stream().filter(route -> route.device() == egress.device()))
+        .filter(route -> route.type() == IpRoute.LOCAL)
         .map(route -> route.destination().address())
-        .filter(address -> !InetAddress.ofLiteral(address).isLoopbackAddress())
-        .distinct()
-        .limit(MOST_SOURCES)
-        .toList();
+        .findFirst()
+        .orElse(null);
   }
 
   boolean isOnVeth(Found route) {

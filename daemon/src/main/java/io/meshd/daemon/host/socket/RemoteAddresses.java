@@ -31,6 +31,7 @@ public final class RemoteAddresses {
   private static final int NUMBER = 1;
   private static final int SOURCE_PORT = 2;
   private static final int STATUS = 3;
+  private static final int SEEN_REPLY = 1 << 1;
   private static final int DESTINATION_NAT = 1 << 5;
 
   private static final int UDP = 17;
@@ -55,22 +56,23 @@ public final class RemoteAddresses {
         Libc.AF_INET,
         message -> {
           NetlinkAttributes all = NetlinkAttributes.after(HEADER_BYTES, message);
-          if ((ByteBuffer.wrap(all.bytes(STATUS)).getInt() & DESTINATION_NAT) != 0) {
+          if (hasStatus(all, DESTINATION_NAT)) {
             clients.add(InetAddress.getByAddress(all.in(ORIGINAL).in(ADDRESSES).bytes(SOURCE)));
           }
         });
     return clients;
   }
 
-  /** The UDP flows that the namespace tracks, as their first datagram had them before any NAT. */
-  public static List<Flow> udpFlows(Path netns) throws IOException {
+  /** The tracked UDP flows that had a reply, as their first datagram had them before any NAT. */
+  public static List<Flow> answeredUdpFlows(Path netns) throws IOException {
     List<Flow> flows = new ArrayList<>();
     listTracked(
         netns,
         ALL_FAMILIES,
         message -> {
-          NetlinkAttributes tuple = NetlinkAttributes.after(HEADER_BYTES, message).in(ORIGINAL);
-          if (tuple.in(PROTOCOL).bytes(NUMBER)[0] == UDP) {
+          NetlinkAttributes all = NetlinkAttributes.after(HEADER_BYTES, message);
+          NetlinkAttributes tuple = all.in(ORIGINAL);
+          if (tuple.in(PROTOCOL).bytes(NUMBER)[0] == UDP && hasStatus(all, SEEN_REPLY)) {
             int source = message.get(0) == Libc.AF_INET ? SOURCE : SOURCE_IPV6;
             flows.add(
                 new Flow(
@@ -79,6 +81,10 @@ public final class RemoteAddresses {
           }
         });
     return flows;
+  }
+
+  private static boolean hasStatus(NetlinkAttributes connection, int bit) {
+    return (ByteBuffer.wrap(connection.bytes(STATUS)).getInt() & bit) != 0;
   }
 
   private static InetSocketAddress endpoint(NetlinkAttributes tuple, int address, int port)

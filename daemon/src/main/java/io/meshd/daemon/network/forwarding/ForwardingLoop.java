@@ -171,6 +171,12 @@ public final class ForwardingLoop implements AutoCloseable {
     }
   }
 
+  private boolean hasUninformedNode() {
+    synchronized (servedTasks) {
+      return newest != null && UninformedNodes.exist(part, newest);
+    }
+  }
+
   /** Sets the source of the facts, by task ID. It must not block. */
   public void follow(Supplier<Map<String, TaskFacts>> source) {
     tasks = source;
@@ -223,7 +229,7 @@ public final class ForwardingLoop implements AutoCloseable {
     long lost = dataplane.lostPorts();
     boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= DEVICE_CHECK_NANOS;
 
-    preservedPorts.update(state, began);
+    preservedPorts.update(state, hasUninformedNode(), began);
     ClusterState forwarded = removedServices.keep(state);
     ForwardingSpec spec =
         networks.compile(forwarded, task -> TaskFacts.hasPlaceHere(task, facts), preservedPorts);

@@ -8,6 +8,7 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +18,11 @@ import org.jspecify.annotations.Nullable;
  * Target ports of services that preserve their clients' addresses. A port stays for some seconds
  * after its service stops doing so: every node then resets the connections that it made with
  * clients' addresses, and those resets must still reach the tasks. The ports of a removed service
- * stay until its tasks have ended, as their connections do. Not thread-safe.
+ * stay until its tasks have ended, as their connections do.
+ *
+ * <p>A port that has only changed to {@code snat} or {@code overlay} also stays for the {@link
+ * UninformedNodes}. After any other change, those could admit clients that the port now refuses, or
+ * pass on a client's own PROXY protocol header. Not thread-safe.
  */
 public final class PreservedPorts {
   /** Time in which every node learns of a change and sends its resets. */
@@ -26,19 +31,54 @@ public final class PreservedPorts {
   /** When each port was last published with this setting, or had such tasks, by service. */
   private final Map<String, Map<Port, Long>> seen = new HashMap<>();
 
+  /** When each port last had this setting, or an uninformed node may have thought so. */
+  private Map<Published, Long> used = Map.of();
+
+  /** Which clients reach which target port, whatever address the task sees. */
+  private record Published(
+      String serviceId,
+      int number,
+      Port target,
+      @Nullable String hostIp,
+      @Nullable List<String> allow,
+      @Nullable List<String> floatingIps) {
+    static Published of(ServiceRecord service, PortConfig port) {
+      return new Published(
+          service.id(),
+          ServiceSpecs.publishedPort(port),
+          new Port(ServiceSpecs.protocol(port), port.targetPort()),
+          port.hostIp(),
+          port.allow(),
+          port.floatingIps());
+    }
+  }
+
   /** The ports of this state alone. */
   public static PreservedPorts of(ClusterState state) {
     PreservedPorts ports = new PreservedPorts();
-    ports.update(state, 0);
+    ports.update(state, /* uninformed= */ false, 0);
     return ports;
   }
 
-  public void update(ClusterState state, long nowNanos) {
+  /** {@code uninformed}: whether {@link UninformedNodes} exist. */
+  public void update(ClusterState state, boolean uninformed, long nowNanos) {
+    Map<Published, Long> before = used;
+    used = new HashMap<>();
     for (ServiceRecord service : state.services().values()) {
       for (PortConfig port : service.ports()) {
-        if (ServiceSpecs.preserves(port)) {
-          see(service, port, port.targetPort(), nowNanos);
+        if (!ServiceSpecs.ingress(port) || "proxy-v2".equals(port.clientAddress())) {
+          continue;
         }
+        Published published = Published.of(service, port);
+        Long at = before.get(published);
+        if (ServiceSpecs.preserves(port) || (at != null && uninformed)) {
+          used.put(published, nowNanos);
+        } else if (at != null && nowNanos - at < UninformedNodes.NOTICE_NANOS) {
+          used.put(published, at);
+        } else {
+          continue;
+        }
+        see(service, port, port.targetPort(), nowNanos);
       }
     }
     if (seen.isEmpty()) {
@@ -55,7 +95,7 @@ public final class PreservedPorts {
       } else if (!service.isUpToDate(task)) {
         // Tasks from before an update may have other target ports, and drain long after it.
         for (PortConfig port : service.ports()) {
-          if (ServiceSpecs.preserves(port)) {
+          if (ServiceSpecs.ingress(port) && used.containsKey(Published.of(service, port))) {
             see(service, port, service.targetPort(task, port), nowNanos);
           }
         }

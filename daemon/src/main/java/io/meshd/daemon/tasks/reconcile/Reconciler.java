@@ -231,7 +231,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
 
   private void pass(ClusterState state, long began) throws IOException {
     ErrorList problems = new ErrorList();
-    preservedPorts.update(state, began);
+    preservedPorts.update(state, replyPaths.hasUninformedNode(state), began);
     if (!adopted) {
       adopted = true;
       problems.attempt(() -> taskPass.adopt(state));

@@ -4,10 +4,12 @@ import io.meshd.daemon.host.firewall.ReplyMarks;
 import io.meshd.daemon.host.link.ReplyRoutes;
 import io.meshd.daemon.host.link.TaskRouting;
 import io.meshd.daemon.host.socket.RemoteAddresses;
+import io.meshd.daemon.network.forwarding.UninformedNodes;
 import io.meshd.dataplane.sys.netlink.IpPrefix;
 import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.netlink.NetlinkWatch;
+import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import java.io.IOException;
@@ -41,12 +43,6 @@ final class ReplyPath implements AutoCloseable {
 
   private static final int NFTABLES = 7;
 
-  /**
-   * Time in which every node learns that a port has changed, or the managers notice that it is cut
-   * off. That takes them three heartbeat periods, 15 seconds by default.
-   */
-  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(25);
-
   // These keep a task with many changes, or many routes, from taking the reconciler's time.
   private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int PAUSE_PER_UPDATE = 5;
@@ -55,12 +51,16 @@ final class ReplyPath implements AutoCloseable {
   private final LongSupplier nanos;
   private final Map<Integer, NetlinkWatch> watches = new HashMap<>();
   private final AtomicBoolean changed = new AtomicBoolean();
+  private final Backoff retries = Backoff.slow();
 
   /** The UDP ports to which nodes connect, including nodes that have not learned of a change. */
   private final Set<Integer> nodePorts = new HashSet<>();
 
   /** The input of the last update; null before the first, and after a failure. */
   private @Nullable Input last;
+
+  /** The input of the last update, even if that failed. */
+  private @Nullable Input attempted;
 
   /** Whether the namespace is known to have nothing of meshd's. */
   private boolean clean;
@@ -75,7 +75,7 @@ final class ReplyPath implements AutoCloseable {
   private record Input(
       Path netns, long inode, ReplyRoutes routes, List<String> nodes, List<String> resolvers) {}
 
-  /** {@code onChange}: called on another thread when the task has changed its networking. */
+  /** {@code onChange}: called on any thread when {@link #refresh} has something to repair. */
   ReplyPath(boolean newNamespace, Runnable onChange, LongSupplier nanos) {
     clean = newNamespace;
     this.onChange = onChange;
@@ -95,13 +95,13 @@ final class ReplyPath implements AutoCloseable {
   }
 
   /**
-   * Repeats the last update if the nodes differ, or the task has changed its networking.
+   * Repeats the last update if it failed, the nodes differ, or the task has changed its networking.
    *
    * @return false if a repair has to wait for the end of a pause
    */
   boolean refresh(List<String> nodes) throws IOException {
-    Input input = last;
-    if (input == null || clean) {
+    Input input = attempted;
+    if (input == null || (clean && input.routes.isEmpty())) {
       return true;
     }
     boolean paused = nanos.getAsLong() - pausedUntilNanos < 0;
@@ -144,13 +144,17 @@ final class ReplyPath implements AutoCloseable {
   /** {@code mayExpire}: whether to remove routes to the nodes that nothing needs any more. */
   private void update(Input input, boolean mayExpire) throws IOException {
     changed.set(false);
+    attempted = input;
     try {
       correct(input, mayExpire);
       last = input;
+      retries.reset();
     } catch (IOException e) {
-      // The failed pass is repeated after a back-off, which further changes must not shorten.
+      // The update is repeated after a back-off, which further changes must not shorten.
       changed.set(true);
       last = null;
+      pausedUntilNanos = nanos.getAsLong() + retries.next().toNanos();
+      onChange.run();
       throw e;
     }
   }
@@ -181,11 +185,11 @@ final class ReplyPath implements AutoCloseable {
         routes.nodes().isEmpty()
             && now.routesToNodes()
             && (!mayExpire
-                || began - nodesWantedNanos < LINGER_NANOS
+                || began - nodesWantedNanos < UninformedNodes.NOTICE_NANOS
                 || isConnected(netns, routes, input.nodes));
     if (before != null && !routes.nodePorts().containsAll(before.nodePorts())) {
       nodePortsWantedNanos = began;
-    } else if (mayExpire && began - nodePortsWantedNanos >= LINGER_NANOS) {
+    } else if (mayExpire && began - nodePortsWantedNanos >= UninformedNodes.NOTICE_NANOS) {
       nodePorts.clear();
     }
     nodePorts.addAll(routes.nodePorts());
@@ -221,7 +225,7 @@ final class ReplyPath implements AutoCloseable {
         link == null
             ? null
             : new ReplyMarks(
-                routes.withNodes(List.of()), link.index(), translated, now.defaultSources());
+                routes.withNodes(List.of()), link.index(), translated, now.egressAddress());
     if (next == null || next.isEmpty()) {
       if (marks != null || (inherited && !ReplyMarks.handles(netns).isEmpty())) {
         ReplyMarks.remove(netns);

@@ -7,13 +7,13 @@ import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.NodeAliases;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
+import io.meshd.daemon.network.forwarding.UninformedNodes;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -112,19 +112,15 @@ final class ReplyPaths implements AutoCloseable {
             : List.of();
     synchronized (this) {
       ReplyPath path = path(task.id());
-      if (hasUninformedNode(state, Objects.requireNonNullElse(live, state))) {
+      if (hasUninformedNode(state)) {
         path.expectNodes();
       }
       path.update(netns, Objects.requireNonNull(wanted(task, state)), nodes(state), resolvers);
     }
   }
 
-  /** Whether a node that gossip hears is cut off from the managers, and so keeps its old ports. */
-  static boolean hasUninformedNode(ClusterState fromManagers, ClusterState live) {
-    return live.presentNodes().stream()
-        .filter(heard -> heard.status() != NodeState.DOWN)
-        .map(heard -> fromManagers.nodes().get(heard.id()))
-        .anyMatch(node -> node != null && node.status() != NodeState.READY);
+  boolean hasUninformedNode(ClusterState fromManagers) {
+    return UninformedNodes.exist(fromManagers, Objects.requireNonNullElse(live, fromManagers));
   }
 
   /** Nodes connect to an endpoint from its overlay, so only preserved addresses need routes. */

@@ -13,16 +13,19 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PreservedPortsTest {
   private final LeaderState cluster = new LeaderState();
   private final PreservedPorts ports = new PreservedPorts();
+  private boolean uninformed;
 
   @Test
   void removedPortStaysWhileResetsAreSent() {
     publish(port("tcp", 80, "preserve"), port("udp", 53, "preserve"), port("tcp", 81, null));
     assertEquals(Set.of(new Port("tcp", 80), new Port("udp", 53)), at(0));
-    publish(port("tcp", 80, "snat"), port("udp", 53, "preserve"));
+    publish(port("udp", 53, "preserve"));
     assertEquals(Set.of(new Port("tcp", 80), new Port("udp", 53)), at(3));
     assertEquals(Set.of(new Port("udp", 53)), at(4));
     publish(port("tcp", 80, "preserve"));
@@ -33,6 +36,43 @@ class PreservedPortsTest {
     assertEquals(Set.of(), ports.ofService(null));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"snat", "overlay"})
+  void portStaysForANodeThatMayNotKnowItsNewMode(String mode) {
+    Set<Port> kept = Set.of(new Port("tcp", 80));
+    publish(port("tcp", 80, "preserve"));
+    assertEquals(kept, at(0));
+    publish(port("tcp", 80, mode));
+    assertEquals(kept, at(20), "the managers have not noticed the node yet");
+    uninformed = true;
+    assertEquals(kept, at(100));
+    uninformed = false;
+    assertEquals(kept, at(120));
+    assertEquals(Set.of(), at(130));
+    uninformed = true;
+    assertEquals(Set.of(), at(140));
+  }
+
+  @Test
+  void uninformedNodeKeepsNoPortThatNowRefusesMore() {
+    uninformed = true;
+    long seconds = 0;
+    for (Services.PortConfig next :
+        List.of(
+            port("udp", 80, "snat"),
+            port("tcp", 80, "proxy-v2"),
+            new Services.PortConfig(null, "tcp", 80, 8080, "host"),
+            new Services.PortConfig(null, "tcp", 80, 9090, "ingress"),
+            new Services.PortConfig(
+                null, "tcp", 80, 8080, "ingress", null, "snat", List.of("192.0.2.0/24"), null))) {
+      publish(port("tcp", 80, "preserve"));
+      assertEquals(Set.of(new Port("tcp", 80)), at(seconds));
+      publish(next);
+      seconds += 4;
+      assertEquals(Set.of(), at(seconds), next.toString());
+    }
+  }
+
   @Test
   void portOfTasksBeforeAnUpdateStaysUntilTheyHaveEnded() {
     TestCluster updated = TestCluster.of(1);
@@ -40,14 +80,14 @@ class PreservedPortsTest {
     updated.tasks("web", "n1", "old");
     updated.done(updated.update("web", serving(8000)));
     status(updated, "updating", null);
-    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(10));
+    ports.update(updated.state(), uninformed, TimeUnit.SECONDS.toNanos(10));
     assertEquals(Set.of(new Port("tcp", 80), new Port("tcp", 8000)), ports.ofService("web"));
     status(updated, "completed", TestCluster.AT);
-    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(20));
+    ports.update(updated.state(), uninformed, TimeUnit.SECONDS.toNanos(20));
     assertEquals(
         Set.of(new Port("tcp", 80), new Port("tcp", 8000)), ports.ofService("web"), "it drains");
     updated.report(TaskState.SHUTDOWN, "old");
-    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(30));
+    ports.update(updated.state(), uninformed, TimeUnit.SECONDS.toNanos(30));
     assertEquals(Set.of(new Port("tcp", 8000)), ports.ofService("web"));
   }
 
@@ -56,12 +96,12 @@ class PreservedPortsTest {
     TestCluster removed = TestCluster.of(1);
     removed.done(TestCluster.createService("web", serving(80)));
     removed.tasks("web", "n1", "last");
-    ports.update(removed.state(), 0);
+    ports.update(removed.state(), uninformed, 0);
     removed.done(new Command.RemoveService(TestCluster.AT, "web"));
-    ports.update(removed.state(), TimeUnit.SECONDS.toNanos(10));
+    ports.update(removed.state(), uninformed, TimeUnit.SECONDS.toNanos(10));
     assertEquals(Set.of(new Port("tcp", 80)), ports.ofService("web"));
     removed.report(TaskState.SHUTDOWN, "last");
-    ports.update(removed.state(), TimeUnit.SECONDS.toNanos(20));
+    ports.update(removed.state(), uninformed, TimeUnit.SECONDS.toNanos(20));
     assertEquals(Set.of(), ports.ofService("web"));
   }
 
@@ -85,7 +125,7 @@ class PreservedPortsTest {
   }
 
   private Set<Port> at(long seconds) {
-    ports.update(cluster.state(), TimeUnit.SECONDS.toNanos(seconds));
+    ports.update(cluster.state(), uninformed, TimeUnit.SECONDS.toNanos(seconds));
     return ports.ofService("web");
   }
 

@@ -51,7 +51,7 @@ public final class SimulatedNode {
     }
     last = state;
     var _ = names.onState(state);
-    preservedPorts.update(state, 0);
+    preservedPorts.update(state, /* uninformed= */ false, 0);
     ForwardingSpec spec =
         compiled.compile(removedServices.keep(state), TaskRecord::reachable, preservedPorts);
     if (!spec.equals(forwarding)) {

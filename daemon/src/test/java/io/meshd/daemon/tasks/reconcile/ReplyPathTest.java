@@ -14,6 +14,7 @@ import io.meshd.daemon.host.link.ReplyRoutes.Port;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
+import io.meshd.daemon.network.forwarding.UninformedNodes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.dataplane.sys.Netns;
@@ -127,14 +128,10 @@ class ReplyPathTest {
   }
 
   /** As iperf3, netcat and DTLS servers do. */
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void serverMayConnectItsSocketToTheClient(boolean tunnel) throws Exception {
+  @Test
+  void serverMayConnectItsSocketToTheClient() throws Exception {
     connect();
-    if (tunnel) {
-      startFullTunnel();
-    }
-    update(routes(NODES, UDP, tunnel));
+    update(routes(NODES, UDP, false));
     try (DatagramSocket server = udp(task, null, 5060);
         DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
       send(caller, "10.0.1.3", 5060, 1);
@@ -143,12 +140,20 @@ class ReplyPathTest {
     }
   }
 
-  @Test
-  void serverOnTheAddressOfATunnelStaysClosedToThePort() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"10.7.0.2,false", "10.7.0.2,true", "172.18.0.3,false"})
+  void serverOnAnotherAddressStaysClosedToThePort(String bound, boolean knownClient)
+      throws Exception {
     connect();
     startFullTunnel();
     update(routes(NODES, UDP, true));
-    try (DatagramSocket _ = udp(task, "10.7.0.2", 5060);
+    if (knownClient) {
+      try (DatagramSocket unbound = udp(task, null, 5060);
+          DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
+        assertReplies(unbound, caller, "10.0.1.3");
+      }
+    }
+    try (DatagramSocket _ = udp(task, bound, 5060);
         DatagramSocket caller = udp(mesh, CLIENT, 40000)) {
       caller.connect(address("10.0.1.3", 5060));
       for (int i = 0; i < 3; i++) {
@@ -278,15 +283,28 @@ class ReplyPathTest {
   }
 
   @Test
+  void failedUpdateIsRepeatedAfterAPause() throws Exception {
+    connect();
+    shell("ip address delete 10.0.1.3/24 dev eth1");
+    assertThrows(IOException.class, () -> update(routes(NODES, Set.of(), false)));
+    shell("ip address add 10.0.1.3/24 dev eth1");
+    skippedNanos = -TimeUnit.MINUTES.toNanos(1);
+    assertFalse(path.refresh(NODES));
+    skippedNanos = TimeUnit.MINUTES.toNanos(1);
+    assertTrue(path.refresh(NODES));
+    assertTrue(ours().contains("10.0.0.2 via 10.0.1.1"), ours());
+  }
+
+  @Test
   void nodeThatOnlyGossipHearsMayNotKnowOfAChange() {
     LeaderState leader = new LeaderState();
     leader.node("n1", "10.99.0.1");
     ClusterState ready = leader.state();
     leader.nodeStatus("n1", NodeState.DOWN);
     ClusterState down = leader.state();
-    assertTrue(ReplyPaths.hasUninformedNode(down, ready));
-    assertFalse(ReplyPaths.hasUninformedNode(down, down));
-    assertFalse(ReplyPaths.hasUninformedNode(ready, ready));
+    assertTrue(UninformedNodes.exist(down, ready));
+    assertFalse(UninformedNodes.exist(down, down));
+    assertFalse(UninformedNodes.exist(ready, ready));
   }
 
   @Test
@@ -330,7 +348,7 @@ class ReplyPathTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void serverStillSendsToTheSilentClientsOfRelease09(boolean ipv6) throws Exception {
+  void serverStillSendsToTheClientsThatItAnsweredUnderRelease09(boolean ipv6) throws Exception {
     connect();
     // A container tracks connections, because of the Engine's NAT for DNS.
     shell(
@@ -338,16 +356,25 @@ class ReplyPathTest {
         nft 'table inet own { chain in { type filter hook input priority 0; ct state new accept; }; }'
         ip route add default via 10.0.1.1 src 10.0.1.3 table 50
         ip rule add priority 5052 from 0.0.0.0/32 ipproto udp sport 5060 lookup 50
+        ip -6 route add ::/0 via fd00:9::1 src fd00:9::3 table 50
+        ip -6 rule add priority 5052 ipproto udp sport 5060 lookup 50
         """);
     String own = ipv6 ? "fd00:9::3" : "10.0.1.3";
     String client = ipv6 ? CLIENT_IPV6 : CLIENT;
     try (DatagramSocket server = udp(task, null, 5060);
-        DatagramSocket caller = udp(mesh, client, 40000)) {
+        DatagramSocket caller = udp(mesh, client, 40000);
+        DatagramSocket unanswered = udp(mesh, client, 40001)) {
       send(caller, own, 5060, 1);
       assertEquals(address(client, 40000), receive(server));
+      send(server, client, 40000, 1);
+      assertEquals(address(own, 5060), receive(caller));
+      send(unanswered, own, 5060, 1);
+      assertEquals(address(client, 40001), receive(server));
       update(routes(NODES, UDP, false));
       send(server, client, 40000, 1);
       assertEquals(address(own, 5060), receive(caller));
+      String remembered = shell("nft list table inet meshd_replies");
+      assertFalse(remembered.contains("40001"), remembered);
     }
   }
 
