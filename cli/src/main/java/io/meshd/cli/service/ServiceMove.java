@@ -22,8 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,9 +54,6 @@ public final class ServiceMove extends CliCommand {
       names = {"-q", "--quiet"},
       description = "Suppress progress output")
   boolean quiet;
-
-  /** Held during a request that may begin the move. */
-  private final Lock beginning = new ReentrantLock(true);
 
   private volatile Moves.@Nullable Move begun;
 
@@ -150,17 +145,14 @@ public final class ServiceMove extends CliCommand {
         .formatted(move.name(), move.to());
   }
 
-  /**
-   * Waits for the response to {@link #begin}, which may stop the task, and then cancels the move.
-   */
-  @SuppressWarnings("LockNotBeforeTry") // the lock is never released
+  /** The leader begins no move after meshctl has gone, so only one that has begun is cancelled. */
   private String cancelAtSignal() {
-    session().err().println(System.lineSeparator() + "Cancelling the move...");
-    session().err().flush();
-    beginning.lock(); // meshctl ends next, and must send no further request
     Moves.Move move = begun;
-    if (move == null || move.volumes().isEmpty()) {
-      return move == null ? "Nothing was changed." : result(move, false);
+    if (move == null) {
+      return "Interrupted during the checks. `meshctl service ps` shows whether the move has begun all the same.";
+    }
+    if (move.volumes().isEmpty()) {
+      return result(move, false) + notes(move);
     }
     try {
       Moves.Move ended =
@@ -178,7 +170,6 @@ public final class ServiceMove extends CliCommand {
   private Moves.Move begin(Progress progress) {
     Moves.Request request = new Moves.Request(argument(1), noCopy, all ? true : null);
     while (true) {
-      beginning.lock();
       try {
         Moves.Move move = api().post(path(argument(0), "move"), request, Moves.Move.class);
         begun = move;
@@ -188,8 +179,6 @@ public final class ServiceMove extends CliCommand {
           throw e;
         }
         progress.show("image", "pulling on " + argument(1));
-      } finally {
-        beginning.unlock();
       }
     }
   }

@@ -127,10 +127,14 @@ public record VolumeHome(
   /** With the present ID and hostname of its node. */
   public VolumeHome named(ClusterState state) {
     NodeRecord node = node(state);
-    return node == null
-        ? this
-        : new VolumeHome(
-            node.id(), left, releasedTask, mounts, node.hostname(), copies, own, superseded);
+    if (node == null) {
+      return this;
+    }
+    Map<String, String> sources = new TreeMap<>(ownSources());
+    sources.replaceAll((_, id) -> id.equals(nodeId) ? node.id() : id);
+    return new VolumeHome(
+            node.id(), left, releasedTask, mounts, node.hostname(), copies, null, superseded)
+        .withOwn(sources);
   }
 
   /** Without what managers of that {@link CommandFormat} do not know. */

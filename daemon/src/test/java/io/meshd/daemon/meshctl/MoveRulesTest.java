@@ -226,7 +226,12 @@ class MoveRulesTest extends MeshctlOnSimulation {
   @Test
   void refusesWhatItCannotCopy() {
     givenOnHost2("db", ROWS + " --mount type=bind,src=/srv/db,dst=/files");
-    assertRefused("db host3", "/srv/db is a directory", "--no-copy db.1 host3");
+    assertRefused(
+        "db host3",
+        "/srv/db is a directory",
+        "all its data yourself (",
+        "rows",
+        "--no-copy db.1 host3");
     givenOnHost2("named", "--mount src=rows-{{.Node.Hostname}},dst=/rows");
     assertRefused("named host3", "would be named rows-host3");
     givenOnHost2("project", "--label meshd.compose.node=n2 --mount src=other,dst=/rows");

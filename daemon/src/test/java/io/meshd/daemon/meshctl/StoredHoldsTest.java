@@ -178,6 +178,39 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void recordOfThePreviousReleaseCoversTheVolumeOfARollback() {
+    givenOnHost2("db", "--mount src=pg16,dst=/rows", "");
+    change("--mount-add src=pg17,dst=/rows");
+    ServiceRecord db = machine.service("db");
+    VolumeHome earlier = Objects.requireNonNull(db.homes().get(1L)).knownTo(17);
+    machine.done(new Command.SetVolumeHomes(simulation.at(), db.id(), Map.of(1L, earlier)));
+    pass(1);
+    copyTo("n1", "pg17");
+    run("service rollback db").assertFails("pg16", "stayed on host2");
+  }
+
+  @Test
+  void importedSlotWaitsForItsNodeWithMoreReplicasToo() {
+    givenService("db", VOLUME + " --replicas 0", "");
+    Map<Long, VolumeHome> homes = Map.of(1L, VolumeHome.on("", "host9"));
+    machine.done(new Command.SetVolumeHomes(simulation.at(), machine.service("db").id(), homes));
+    change("--replicas 1");
+    change("--replicas 2");
+    assertEquals(1, running("db").size());
+    assertTrue(error("db").contains("waiting for node host9"), error("db"));
+  }
+
+  @Test
+  void replicaThatWasScaledAwayIsNeitherHeldNorFollowed() {
+    givenOnHost2("db", VOLUME, "");
+    change("--replicas 2");
+    change("--replicas 1");
+    assertTrue(findings().contains("db is held on host2 by"), findings());
+    givenService("exporter", VOLUME + ",readonly", "");
+    assertEquals(HOME, spread("exporter"));
+  }
+
+  @Test
   void writableFileHoldsASlotUntilItIsMountedReadOnly() {
     givenOnHost2("db", "--mount type=bind,src=/app.db,dst=/app.db", "data=file");
     assertTrue(findings().matches(".*db is held on host2 only .* file /app.db.*:ro.*"), findings());
@@ -233,6 +266,9 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     change(
         "--mount-add src=pg17,dst=/rows --constraint-rm node.hostname==host2 --constraint-add node.hostname==host3");
     assertEquals("0/0/1", spread("db"));
+    loseNode(2);
+    run("service rollback db").assertFails("waiting for node host2", "it is down");
+    returnNode(2);
     meshctl("service rollback db");
     assertEquals(HOME, spread("db"));
     meshctl("service rollback db");

@@ -206,7 +206,7 @@ final class ServiceTasks {
     if (kept != null && newSlots > 0) {
       bySlot.putIfAbsent(kept.slot(), new Slot(kept.slot(), "", List.of()));
     }
-    if (homes.hold() && !SlotAddresses.isUsedBy(service.spec())) {
+    if (homes.hold() && now > bySlot.size() && !SlotAddresses.isUsedBy(service.spec())) {
       homes.slotsWithHomes().stream()
           .filter(number -> !bySlot.containsKey(number))
           .limit(Math.max(0, now - bySlot.size()))

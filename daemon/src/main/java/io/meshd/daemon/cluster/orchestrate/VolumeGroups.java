@@ -1,5 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -38,12 +40,11 @@ public final class VolumeGroups {
    */
   public static Map<String, String> place(ClusterState state, Set<String> created, Instant now) {
     Map<String, String> nodes = new HashMap<>();
-    for (Group group : groups(state)) {
+    for (Group group : created.isEmpty() ? List.<Group>of() : groups(state)) {
+      Multiset<String> users = HashMultiset.create();
+      group.services.forEach(service -> users.addAll(Set.copyOf(volumes(service))));
       // One shared volume is no reason: its users follow its writer in any order.
-      long shared =
-          group.volumes.stream()
-              .filter(name -> group.services.stream().filter(one -> uses(one, name)).count() > 1)
-              .count();
+      long shared = users.entrySet().stream().filter(volume -> volume.getCount() > 1).count();
       if (shared > 1 && group.services.stream().anyMatch(one -> created.contains(one.id()))) {
         place(state, group, created, now, nodes);
       }
@@ -109,10 +110,6 @@ public final class VolumeGroups {
       groups.add(joined);
     }
     return groups;
-  }
-
-  private static boolean uses(ServiceRecord service, String volume) {
-    return volumes(service).contains(volume);
   }
 
   private static List<String> volumes(ServiceRecord service) {

@@ -141,10 +141,15 @@ final class VolumeHomes {
     Set<Long> numbers = new TreeSet<>(slots.keySet());
     // A slot without tasks may have a record of 0.9, which lacks its own sources.
     numbers.addAll(applies ? service.homes().keySet() : Set.of());
+    List<Long> wanted =
+        slots.values().stream()
+            .filter(one -> applies && one.tasks.stream().anyMatch(TaskRecord::wanted))
+            .map(one -> one.number)
+            .toList();
     for (long number : numbers) {
       Slot slot = slot(slots, number);
       VolumeHome home = applies && changed.size() < MAX_CHANGES ? present(slot) : null;
-      home = home == null ? null : withWrites(slot, home, slots);
+      home = home == null ? null : withWrites(slot, home, wanted);
       if (home != null && isWorthStoring(slot, home)) {
         changed.put(number, home);
       }
@@ -200,12 +205,20 @@ final class VolumeHomes {
   /**
    * Adds the sources of the slot's last task there, whose spec may be outdated, and the service's.
    */
-  private VolumeHome withWrites(Slot slot, VolumeHome home, Map<Long, Slot> slots) {
-    if (CommandFormat.agreed(state) < CommandFormat.STORED_HOLDS || home.nodeId().isEmpty()) {
+  private VolumeHome withWrites(Slot slot, VolumeHome home, List<Long> wanted) {
+    if (CommandFormat.agreed(state) < CommandFormat.STORED_HOLDS) {
       return home;
     }
-    boolean alone = isAlone(slot, slots);
+    boolean alone = isAlone(slot, wanted);
     VolumeHome written = home;
+    Services.ServiceSpec previous = service.previousSpec();
+    // A record of 0.9 has the sources of the previous spec too, unless the slot has moved since.
+    if (previous != null
+        && home.own() == null
+        && home.mounts() != null
+        && home.oldCopies().isEmpty()) {
+      written = new OwnSources(service.with(previous), slot.number).afterWrites(written, alone);
+    }
     for (TaskRecord task : slot.tasks) {
       if (task.nodeId().equals(home.nodeId()) && task.wanted() && mayHaveWritten(task)) {
         written = new OwnSources(service.asOf(task), slot.number).afterWrites(written, alone);
@@ -215,15 +228,10 @@ final class VolumeHomes {
   }
 
   /** False while the service shrinks, and for each of several slots that were scaled to 0. */
-  private boolean isAlone(Slot slot, Map<Long, Slot> slots) {
+  private boolean isAlone(Slot slot, List<Long> wanted) {
     if (ServiceSpecs.replicas(service.spec()) > 1) {
       return false;
     }
-    List<Long> wanted =
-        slots.values().stream()
-            .filter(one -> one.tasks.stream().anyMatch(TaskRecord::wanted))
-            .map(one -> one.number)
-            .toList();
     return wanted.isEmpty()
         ? service.homes().keySet().stream().allMatch(number -> number == slot.number)
         : wanted.equals(List.of(slot.number));

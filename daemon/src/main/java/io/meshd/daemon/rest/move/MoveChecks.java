@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.move;
 
 import io.meshd.api.Moves;
 import io.meshd.api.OneOffs;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.orchestrate.TargetFit;
 import io.meshd.daemon.http.ApiException;
@@ -160,6 +161,10 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
         throw refusal("volume %s would be named %s there; %s".formatted(name, there, byHand()));
       } else if (one.kind().isNamedVolume()) {
         names.add(name);
+      } else if (one.kind() == SourceKind.FILE) {
+        throw refusal(
+            "it may write to the file %s, which meshd does not copy; if it only reads that, add :ro to the mount and repeat the move; otherwise %s"
+                .formatted(name, byHand()));
       } else if (one.hasData()) {
         throw directory(name, source);
       }
@@ -326,12 +331,19 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
 
   private ApiException directory(String name, NodeRecord source) {
     return refusal(
-        "%s is a directory, a file or a mount of %s, which meshd does not copy; %s"
+        "%s is a directory or a mount of %s, which meshd does not copy; %s"
             .formatted(name, source.hostname(), byHand()));
   }
 
   private String byHand() {
-    return "scale the service to 0, copy its data yourself, and run " + noCopyCommand();
+    NodeRecord node = slot.state().nodes().get(slot.homeId());
+    List<String> names =
+        slot.sources().stream()
+            .filter(SlotSource::hasData)
+            .map(one -> one.nameOn(slot.service(), slot.number(), node))
+            .toList();
+    return "scale the service to 0, copy all its data yourself%s, and run %s"
+        .formatted(names.isEmpty() ? "" : " (" + String.join(", ", names) + ")", noCopyCommand());
   }
 
   private String noCopy() {

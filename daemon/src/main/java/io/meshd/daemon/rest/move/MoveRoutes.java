@@ -82,18 +82,13 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       checks.requireMovable(Instant.parse(cluster.now()));
       if (!copy) {
         exchange.respond(
-            200, beginWithoutCopy(proposer, checks, Boolean.TRUE.equals(request.all())));
+            200, beginWithoutCopy(exchange, proposer, checks, Boolean.TRUE.equals(request.all())));
         return;
       }
       move = newMove(slot, target, checks.volumes(checks.source()));
       checkVolumes(checks, move);
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
-      AtomicBoolean gone = new AtomicBoolean();
-      exchange.onDisconnect(() -> gone.set(true));
-      if (gone.get()) {
-        // Nobody would start the copy for which the task stops.
-        throw checks.refusal("the client has disconnected");
-      }
+      requireClient(exchange, checks);
       propose(proposer, slot, move);
     }
     List<String> notes =
@@ -103,8 +98,18 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     exchange.respond(200, slot.describe(move, warning, notes, List.of()));
   }
 
+  /** The checks can take long, and a user who interrupts them expects the task to go on running. */
+  private static void requireClient(Exchange exchange, MoveChecks checks) {
+    AtomicBoolean gone = new AtomicBoolean();
+    exchange.onDisconnect(() -> gone.set(true));
+    if (gone.get()) {
+      throw checks.refusal("the client has disconnected");
+    }
+  }
+
   /** Checks all slots that are to move before it moves any. */
-  private Moves.Move beginWithoutCopy(Proposer proposer, MoveChecks checks, boolean all)
+  private Moves.Move beginWithoutCopy(
+      Exchange exchange, Proposer proposer, MoveChecks checks, boolean all)
       throws InterruptedException {
     NodeRecord target = checks.target();
     SharingSlots sharing = new SharingSlots(checks.slot(), target);
@@ -126,6 +131,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     if (!sharers.isEmpty()) {
       notes.add(sharing.describe(sharers, all));
     }
+    requireClient(exchange, checks);
     List<Moves.Move> others = new ArrayList<>();
     for (MoveChecks one : moving.subList(1, moving.size())) {
       others.add(one.slot().describe(accept(proposer, one), null));

@@ -136,7 +136,7 @@ public final class VanishedSources {
       return List.of();
     }
     return ServiceSpecs.mounts(updated.spec().taskTemplate()).stream()
-        .filter(UsedSources::covers)
+        .filter(mount -> UsedSources.covers(mount) && !UsedSources.sharesMounts(mount))
         .map(
             mount ->
                 new Query(node, Source.of(TaskTemplates.fill(mount, updated, task.slot(), node))))

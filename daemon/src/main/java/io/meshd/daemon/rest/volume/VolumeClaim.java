@@ -17,6 +17,7 @@ import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,7 +54,8 @@ record VolumeClaim(
   }
 
   static List<VolumeClaim> all(ClusterState state, Instant now) {
-    Finder finder = new Finder(state, new VolumeWriters(state), now, new ArrayList<>());
+    Finder finder =
+        new Finder(state, new VolumeWriters(state), now, new ArrayList<>(), new HashMap<>());
     Map<String, List<TaskRecord>> tasks =
         state.tasks().values().stream()
             .sorted(Comparator.comparing(TaskRecord::createdAt).reversed())
@@ -69,7 +71,11 @@ record VolumeClaim(
   }
 
   private record Finder(
-      ClusterState state, VolumeWriters writers, Instant now, List<VolumeClaim> found) {
+      ClusterState state,
+      VolumeWriters writers,
+      Instant now,
+      List<VolumeClaim> found,
+      Map<String, Set<Long>> slotsInUse) {
 
     /** A slot without a home of its own may wait for the volume of another or a removed service. */
     void addHolds(ServiceRecord service, List<TaskRecord> tasks) {
@@ -100,7 +106,10 @@ record VolumeClaim(
           && service.jobStatus() == null
           && service.homes().containsKey(slot)
           && !service.moves().containsKey(slot)
-          && !LocalVolumes.slotsInUse(state, service).contains(slot);
+          && !slotsInUse
+              .computeIfAbsent(
+                  service.id(), _ -> Set.copyOf(LocalVolumes.slotsInUse(state, service)))
+              .contains(slot);
     }
 
     private void addHold(

@@ -30,16 +30,17 @@ public final class LocalVolumes {
 
   /** Whether the leader records where the service's slots run. */
   public static boolean areTracked(ServiceRecord service) {
-    boolean hasOwnData = service.homes().values().stream().anyMatch(home -> home.own() != null);
+
     return !ServiceSpecs.global(service.spec())
         && !DisposableData.isSet(service.spec().labels())
         && ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
             .anyMatch(
                 mount ->
                     SlotSource.isStorage(mount)
-                        && (hasOwnData
-                            || !SocketPaths.isBind(mount)
-                            || SlotSource.isOwn(service, mount)));
+                        && (!SocketPaths.isBind(mount)
+                            || SlotSource.isOwn(service, mount)
+                            || service.homes().values().stream()
+                                .anyMatch(one -> one.own() != null)));
   }
 
   /** The local sources in which any slot has data. They may be templates. */

@@ -41,11 +41,20 @@ public record SlotSource(
         .map(
             mount -> {
               String node = home == null ? null : new OwnSources(service, slot).nodeOf(home, mount);
-              boolean own = node != null || isOwn(service, mount);
+              boolean own =
+                  node != null || (isOwn(service, mount) && !isOfOtherSlot(service, mount));
               return new SlotSource(mount, kind(mount, home), own, node);
             })
         .filter(one -> one.own ? canHold(one.mount, one.kind) : one.kind == SourceKind.VOLUME)
         .toList();
+  }
+
+  /** After a service has shrunk, the homes of its further replicas remain beside the owner's. */
+  private static boolean isOfOtherSlot(ServiceRecord service, Containers.Mount mount) {
+    return service.homes().size() > 1
+        && !hasSlotInName(mount)
+        && service.homes().values().stream()
+            .anyMatch(home -> home.ownSources().containsKey(String.valueOf(mount.source())));
   }
 
   static boolean canHold(Containers.Mount mount, SourceKind kind) {

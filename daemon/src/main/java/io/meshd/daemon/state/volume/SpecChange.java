@@ -29,6 +29,16 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
       SlotHold after = SlotHold.of(writers, next, slot, home, List.of(), now);
       String name = old.name() + "." + slot;
       NodeRecord node = home == null ? null : home.node(state);
+      boolean returns =
+          home != null
+              && !after.homes().equals(before.homes())
+              && after.held()
+              && after.sources().stream().anyMatch(source -> source.isLeftBehind(home))
+              && after.requiredNode(state) != null;
+      if (returns && after.reason() != SlotHold.Reason.AT_HOME) {
+        return "%s would stop for a task that cannot start: it would be %s"
+            .formatted(name, WaitingSlot.of(writers, next, slot, after, null).text());
+      }
       if (after.reason() == before.reason()) {
         continue;
       }

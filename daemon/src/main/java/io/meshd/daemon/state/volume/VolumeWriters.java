@@ -273,7 +273,10 @@ public final class VolumeWriters {
         LocalVolumes.areTracked(service)
             ? SlotSource.of(service, slot, home)
             : List.<SlotSource>of()) {
-      if (source.kind().isNamedVolume() && (home == null || source.wasMounted(home))) {
+      boolean scaledAway = !source.own() && ServiceSpecs.replicas(service.spec()) <= 1;
+      if (!scaledAway
+          && source.kind().isNamedVolume()
+          && (home == null || source.wasMounted(home))) {
         all.put(source.nameOn(service, slot, node), new User(service, home, source.hasData()));
       }
     }

@@ -205,7 +205,7 @@ public final class UsedSources {
   }
 
   /** A container such as mergerfs has such a bind in order to mount the disk there itself. */
-  private static boolean sharesMounts(Containers.Mount mount) {
+  public static boolean sharesMounts(Containers.Mount mount) {
     Containers.BindOptions options = mount.bindOptions();
     return options != null
         && List.of("shared", "rshared").contains(String.valueOf(options.propagation()));
