@@ -149,7 +149,8 @@ public final class ServiceMove extends CliCommand {
   private String cancelAtSignal() {
     Moves.Move move = begun;
     if (move == null) {
-      return "Interrupted during the checks. `meshctl service ps` shows whether the move has begun all the same.";
+      return "Interrupted during the checks. If the task stops all the same, repeat the command, or run `meshctl service move --cancel %s`."
+          .formatted(argument(0));
     }
     if (move.volumes().isEmpty()) {
       return result(move, false) + notes(move);

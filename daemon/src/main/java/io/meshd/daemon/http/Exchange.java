@@ -66,6 +66,14 @@ public interface Exchange {
   void onDisconnect(Runnable action);
 
   /**
+   * Whether the peer has closed its side of the connection. Before a response, a client that has
+   * exited cannot be told from one that has only finished sending, so that is no disconnect.
+   */
+  default boolean hasPeerClosed() {
+    return false;
+  }
+
+  /**
    * Responds with a JSON body, or with none when {@code json} is null. A body of more than 1 MiB is
    * sent in chunks while it is encoded, and blocks while the peer does not read.
    */

@@ -43,6 +43,7 @@ final class NettyExchange implements Exchange {
   private final Map<String, String> headers = new HashMap<>();
   private final AtomicBoolean answered = new AtomicBoolean();
   private final AtomicBoolean disconnected = new AtomicBoolean();
+  private volatile boolean inputEnded;
   private final AtomicReference<@Nullable Runnable> onDisconnect = new AtomicReference<>();
   private volatile @Nullable ChunkedOutput streaming;
   private volatile boolean upgraded;
@@ -187,6 +188,11 @@ final class NettyExchange implements Exchange {
     }
   }
 
+  @Override
+  public boolean hasPeerClosed() {
+    return inputEnded || disconnected.get();
+  }
+
   private void runOnGone() {
     Runnable action = onDisconnect.getAndSet(null);
     if (action != null) {
@@ -205,6 +211,7 @@ final class NettyExchange implements Exchange {
 
   /** The peer has half-closed the connection, which ends a stream. Event loop. */
   void inputEnded() {
+    inputEnded = true;
     if (streaming != null && !longResponse) {
       disconnected();
     }

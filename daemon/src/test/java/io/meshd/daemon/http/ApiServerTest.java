@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -180,6 +181,32 @@ class ApiServerTest {
       http.shutdownOutput();
       assertEquals(200, http.read(false).status());
       assertTrue(http.ended());
+    }
+  }
+
+  @Test
+  void handlerSeesThatItsClientHasExited() throws Exception {
+    CompletableFuture<Exchange> running = new CompletableFuture<>();
+    CountDownLatch seen = new CountDownLatch(1);
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/checks",
+            exchange -> {
+              running.complete(exchange);
+              seen.await();
+              exchange.respond(200, null);
+            });
+    try {
+      try (RawHttpClient http = RawHttpClient.connect(socket)) {
+        http.send("POST /checks HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        assertFalse(running.get().hasPeerClosed());
+      }
+      await().until(running.get()::hasPeerClosed);
+    } finally {
+      seen.countDown();
     }
   }
 

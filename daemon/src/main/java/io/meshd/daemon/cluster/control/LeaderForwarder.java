@@ -29,7 +29,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
@@ -173,13 +172,13 @@ public final class LeaderForwarder {
         BooleanSupplier mayLead = untilAnotherLeads(manager);
         // Giving up on a change would leave its outcome unknown, so it gets the whole limit.
         boolean change = !exchange.method().equals("GET");
-        AtomicBoolean abandoned = new AtomicBoolean();
-        if (exchange.path().endsWith("/move")) {
-          // The leader stops no task for a move whose client has gone during the checks.
-          exchange.onDisconnect(() -> abandoned.set(true));
-        }
+        // The leader stops no task for a move whose client has gone during the checks.
+        boolean needsClient = exchange.path().endsWith("/move");
         BooleanSupplier worthWaiting =
-            () -> !abandoned.get() && mayLead.getAsBoolean() && (change || !watch.isSilent());
+            () ->
+                !(needsClient && exchange.hasPeerClosed())
+                    && mayLead.getAsBoolean()
+                    && (change || !watch.isSilent());
         HttpRequest request =
             ClusterClient.request(
                 manager,

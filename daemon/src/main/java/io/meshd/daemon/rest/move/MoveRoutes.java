@@ -27,7 +27,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -94,15 +93,14 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     List<String> notes =
         checks.withCompanions(move.volumes()).stream()
             .flatMap(one -> new MoveChecks(one, target).rewrittenConstraints().stream())
+            .distinct()
             .toList();
     exchange.respond(200, slot.describe(move, warning, notes, List.of()));
   }
 
   /** The checks can take long, and a user who interrupts them expects the task to go on running. */
   private static void requireClient(Exchange exchange, MoveChecks checks) {
-    AtomicBoolean gone = new AtomicBoolean();
-    exchange.onDisconnect(() -> gone.set(true));
-    if (gone.get()) {
+    if (exchange.hasPeerClosed()) {
       throw checks.refusal("the client has disconnected");
     }
   }

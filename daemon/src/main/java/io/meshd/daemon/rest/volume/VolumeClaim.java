@@ -126,13 +126,16 @@ record VolumeClaim(
     }
 
     void addHome(ServiceRecord service, long slot, VolumeHome home) {
+
       if (!isScaledAway(service, slot)) {
         addHold(service, slot, home, SlotHold.ownSources(state, service, slot, home));
       }
       Set<String> written = new TreeSet<>(home.ownSources().keySet());
       for (Containers.Mount mount : volumes(service.spec().taskTemplate())) {
         String source = String.valueOf(mount.source());
-        add(Kind.MOUNTED, name(source, service, slot, home.nodeId()), home, service, home);
+        if (!isScaledAway(service, slot)) {
+          add(Kind.MOUNTED, name(source, service, slot, home.nodeId()), home, service, home);
+        }
         boolean copied =
             home.oldCopies().keySet().stream()
                 .anyMatch(id -> home.superseded(id, name(source, service, slot, id)));
