@@ -254,6 +254,8 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     change("--update-monitor 60s --mount-add src=pg17,dst=/rows --args run=20s");
     pass(300);
     assertTrue(machine.service("db").rolledBack());
+    givenService("exporter", "--mount src=pg16,dst=/rows", "");
+    assertTrue(error("exporter").contains("waiting for node host2"), error("exporter"));
     assertTrue(
         simulation
             .tasks(task -> task.status().started() && task.spec().toString().contains("pg16"))
@@ -276,10 +278,11 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void serviceThatIsCreatedAgainFindsTheVolumeOfItsPreviousSpec() {
+  void serviceThatIsCreatedAgainFindsTheVolumeOfAnEarlierSpec() {
     givenOnHost2("db", "--mount src=pg16,dst=/rows", "");
     change("--mount-add src=pg17,dst=/rows");
     copyTo("n1", "pg17");
+    change("--args v2");
     meshctl("service rm db");
     givenService("other", "--replicas 2 --constraint node.hostname==host2", "");
     givenService("db", "--mount src=pg16,dst=/rows", "");

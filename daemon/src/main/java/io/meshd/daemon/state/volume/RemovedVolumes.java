@@ -245,7 +245,7 @@ public final class RemovedVolumes {
     return changed;
   }
 
-  /** Where the slot has the data of each mount, also of those that only a rollback would use. */
+  /** Where the slot has the data of each mount, also of those that only earlier specs had. */
   private static Map<Containers.Mount, VolumeHome> homesOfMounts(
       ServiceRecord service,
       long slot,
@@ -253,11 +253,7 @@ public final class RemovedVolumes {
       Map<String, NodeRecord> nodes,
       boolean sourceKinds) {
     Map<Containers.Mount, VolumeHome> homes = new LinkedHashMap<>();
-    Services.ServiceSpec previous = service.previousSpec();
-    for (Containers.Mount mount :
-        previous == null || DisposableData.isSet(service.spec().labels())
-            ? List.<Containers.Mount>of()
-            : ServiceSpecs.mounts(previous.taskTemplate())) {
+    for (Containers.Mount mount : earlierMounts(service, stored)) {
       String id = stored.ownSources().get(String.valueOf(mount.source()));
       if (id != null && !isMounted(service, mount)) {
         homes.put(mount, ownHome(stored, mount, id));
@@ -274,6 +270,26 @@ public final class RemovedVolumes {
     return homes;
   }
 
+  /** All of the slot's own volumes, but only the previous spec's paths, which may change often. */
+  private static List<Containers.Mount> earlierMounts(ServiceRecord service, VolumeHome stored) {
+    if (DisposableData.isSet(service.spec().labels())) {
+      return List.of();
+    }
+    Services.ServiceSpec previous = service.previousSpec();
+    return Stream.concat(
+            new TreeMap<>(stored.ownSources())
+                .keySet().stream()
+                    .filter(source -> !source.startsWith("/"))
+                    .map(
+                        name ->
+                            new Containers.Mount(
+                                "volume", name, null, null, null, null, null, null)),
+            Stream.ofNullable(previous)
+                .flatMap(spec -> ServiceSpecs.mounts(spec.taskTemplate()).stream())
+                .filter(SocketPaths::isBind))
+        .toList();
+  }
+
   private static boolean isMounted(ServiceRecord service, Containers.Mount mount) {
     return ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
         .anyMatch(other -> Objects.equals(other.source(), mount.source()));
@@ -282,7 +298,9 @@ public final class RemovedVolumes {
   private static VolumeHome ownHome(VolumeHome stored, Containers.Mount mount, String nodeId) {
     String hostname =
         nodeId.equals(stored.nodeId()) ? stored.hostname() : stored.oldCopies().get(nodeId);
-    return VolumeHome.on(nodeId, hostname).withOwn(Map.of(String.valueOf(mount.source()), nodeId));
+    Map<String, String> own = Map.of(String.valueOf(mount.source()), nodeId);
+    return new VolumeHome(nodeId, Map.of(), null, null, hostname, stored.oldCopies(), own, null)
+        .withoutCopyOn(nodeId);
   }
 
   private static boolean isOwn(ServiceRecord service, Containers.Mount mount, VolumeHome home) {

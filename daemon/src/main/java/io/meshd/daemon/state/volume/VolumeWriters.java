@@ -277,9 +277,19 @@ public final class VolumeWriters {
       if (!scaledAway
           && source.kind().isNamedVolume()
           && (home == null || source.wasMounted(home))) {
-        all.put(source.nameOn(service, slot, node), new User(service, home, source.hasData()));
+        all.put(
+            source.nameOn(service, slot, node),
+            new User(service, placeOf(source, home), source.hasData()));
       }
     }
+  }
+
+  /** The slot's home, or the node on which it has left that source behind. */
+  private @Nullable VolumeHome placeOf(SlotSource source, @Nullable VolumeHome home) {
+    String id = source.writtenOn();
+    return home == null || id == null || !source.isLeftBehind(home)
+        ? home
+        : VolumeHome.on(id, home.hostnameOfCopy(state, id));
   }
 
   private RemovedVolumes removed() {
