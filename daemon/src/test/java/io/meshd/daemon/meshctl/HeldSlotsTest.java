@@ -350,7 +350,10 @@ class HeldSlotsTest extends MeshctlOnSimulation {
     beginMove("renamed", "n3");
     meshctl("service rm renamed");
     givenService("db", VOLUME, "");
+    change("db", "--replicas 2");
+    change("db", "--replicas 1");
     assertTrue(error("db").contains("between the nodes host2, host3"), error("db"));
+    assertEquals(List.of(), running("db"));
   }
 
   @Test

@@ -106,11 +106,18 @@ public record SlotHold(
     }
     boolean earlierRules = recorded != null && hasEarlierRules(state, recorded, tasks);
     List<SlotSource> own = recorded == null ? List.of() : own(state, recorded, local, earlierRules);
+    // More replicas must not settle a dispute over the home of a service that is created again.
+    boolean returns =
+        !service.homes().containsKey(slot) && !SlotSource.areSecondary(service, local);
+    List<VolumeHome> rivals =
+        recorded != null && (returns || !own.isEmpty())
+            ? cluster.successors(service, slot, recorded, local)
+            : List.of();
+    if (!rivals.isEmpty()) {
+      return new SlotHold(Reason.SEVERAL_HOMES, true, rivals, local, null);
+    }
     if (recorded != null && !own.isEmpty()) {
-      List<VolumeHome> rivals = cluster.successors(service, slot, recorded, local);
-      return rivals.isEmpty()
-          ? onNode(state, service, recorded, own, true, tasks, now)
-          : new SlotHold(Reason.SEVERAL_HOMES, true, rivals, local, null);
+      return onNode(state, service, recorded, own, true, tasks, now);
     }
     boolean imported = recorded != null && recorded.mounts() == null;
     List<SlotSource> used =
