@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The reconciler says which ports a namespace has. But it may wait for a disk, the Engine or a
  * manager, and traffic must not. So a loop of this class follows the nodes of the live state, and
- * repairs what a task has changed. Whoever holds their common lock waits only for the kernel.
+ * repairs what a task has changed. The holder of their lock waits only for the kernel.
  */
 final class ReplyPaths implements AutoCloseable {
   private static final Duration POSTPONED_REPAIR = Duration.ofMillis(100);
