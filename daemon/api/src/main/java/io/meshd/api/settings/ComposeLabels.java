@@ -37,6 +37,9 @@ public final class ComposeLabels {
    */
   public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
+  /** On a service of any stack: {@code stack stop} has stopped it. No previous spec has it. */
+  public static final String STOPPED = "meshd.stack.stopped";
+
   /**
    * On a service: the node starts the stopped container of one task again. The value is that task's
    * {@link io.meshd.api.Tasks.Task#runId}, so it acts once.
@@ -98,12 +101,19 @@ public final class ComposeLabels {
     return spec.labels() == null ? null : spec.labels().get(STOPPED_FOR);
   }
 
+  /** Whether the spec has the label {@link #STOPPED}. */
+  public static boolean isStopped(Services.ServiceSpec spec) {
+    return spec.labels() != null && spec.labels().containsKey(STOPPED);
+  }
+
+  /** The spec without the labels {@link #STOPPED} and {@link #STOPPED_FOR}. */
   public static Services.ServiceSpec withoutStop(Services.ServiceSpec spec) {
     Map<String, String> labels = spec.labels();
-    if (labels == null || !labels.containsKey(STOPPED_FOR)) {
+    if (labels == null || !(labels.containsKey(STOPPED_FOR) || labels.containsKey(STOPPED))) {
       return spec;
     }
     Map<String, String> others = new LinkedHashMap<>(labels);
+    others.remove(STOPPED);
     others.remove(STOPPED_FOR);
     return spec.withLabels(others);
   }
