@@ -185,6 +185,9 @@ public final class CommandFormat {
   /** The end of a removed service's record, once somebody has removed its volume. */
   public static final int FORGOTTEN_VOLUMES = 18;
 
+  /** Updates that give a new login only to the tasks whose image is in its registry. */
+  public static final int OWN_LOGINS = 18;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = STORED_HOLDS;
 

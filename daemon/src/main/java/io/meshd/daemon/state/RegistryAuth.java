@@ -5,10 +5,12 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.Services;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +43,12 @@ public record RegistryAuth(@JsonValue String header) {
 
   /**
    * Whether the login may be sent to the image's registry. One that names no registry, as meshd 0.9
-   * may have stored it, passes for any image: call {@link #boundTo} first if the image changes.
+   * may have stored it, passes for any image: call {@link #boundTo} first if the image changes. Any
+   * login passes for an image's ID, for which no registry is asked.
    */
   public boolean isFor(String image) {
     String own = registry();
-    return own.isEmpty() || own.equals(canonical(registryOf(image)));
+    return own.isEmpty() || isId(image) || own.equals(canonical(registryOf(image)));
   }
 
   /** This login, with the image's registry as its own if it names none. */
@@ -72,8 +75,24 @@ public record RegistryAuth(@JsonValue String header) {
     return canonical(address.replaceFirst("^(\\w+://)?([^/]*@)?", "").replaceFirst("/.*", ""));
   }
 
-  /** Host and port of an image's registry (distribution/reference, splitDockerDomain). */
+  /** The image of a task; empty for a process. */
+  public static String imageOf(Services.TaskSpec task) {
+    Services.ContainerSpec container = task.containerSpec();
+    return container == null ? "" : Objects.requireNonNullElse(container.image(), "");
+  }
+
+  private static boolean isId(String image) {
+    return image.matches("sha256:\\p{XDigit}+");
+  }
+
+  /**
+   * Host and port of an image's registry (distribution/reference, splitDockerDomain). An ID has no
+   * registry, and stands for itself.
+   */
   public static String registryOf(String image) {
+    if (isId(image)) {
+      return image;
+    }
     String first = image.substring(0, Math.max(0, image.indexOf('/')));
     return first.matches(".*[.:A-Z].*|localhost") ? first : HUB;
   }

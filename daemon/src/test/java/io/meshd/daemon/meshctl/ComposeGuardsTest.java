@@ -1,10 +1,13 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DefaultHostIps;
 import io.meshd.api.NodeContainer;
 import io.meshd.api.Paths;
+import io.meshd.api.SpecOutline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +32,20 @@ class ComposeGuardsTest extends ComposeOnSimulation {
     failing.add(path);
     assertUnchangedAfter(
         () -> compose("db: {}").assertFails("cannot check", "host1", "does not respond"));
+  }
+
+  @Test
+  void updateWithoutTheProjectsLabelsIsRefused() throws IOException {
+    compose("db: {}").orFail();
+    ObjectNode spec = spec("s_db").deepCopy();
+    spec.putObject("Labels").put(SpecOutline.STACK_LABEL, "s");
+    String update = "/services/s_db/update?version=" + machine.service("s_db").version();
+    String error = call("POST", update, spec.toString()).message();
+    assertTrue(error.contains("run `meshctl stack deploy --compose s`"), error);
+
+    meshctl("service update -d --label-add team=a --label-rm meshd.compose.directory s_db");
+    meshctl("service scale -d s_db=0");
+    meshctl("service rollback -d s_db");
   }
 
   @Test

@@ -3,16 +3,23 @@ package io.meshd.daemon.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.state.view.NodeSecrets;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Registry credentials of a service, from the request to the node. */
 class RegistryAuthTest {
@@ -84,6 +91,50 @@ class RegistryAuthTest {
     assertEquals(specVersion, cluster.service("web").specVersion());
     assertEquals(SECOND, cluster.task("t1").registryAuth());
     assertNull(cluster.task("t2").registryAuth());
+  }
+
+  private static RegistryAuth login(String address) {
+    return new RegistryAuth(
+        Base64.getUrlEncoder()
+            .encodeToString(Json.bytes(Map.of("password", "p", "ServerAddress", address))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https://index.docker.io/v1/, web:1, true",
+    "docker.io, index.docker.io/team/web, true",
+    "registry-1.docker.io, team/web, true",
+    "https://index.docker.io/v1/, a.test/web, false",
+    "a.test, a.test:1, false",
+    "a.test, team/a.test, false",
+    "a.test, a.test.example/web, false",
+    "https://A.test:443/v2/, a.test/web, true",
+    "a.test, a.test:5000/web, false",
+    "http://a.test:5000, a.test:5000/web:1@sha256:ab, true",
+    "[::1]:5000, [::1]:5000/web, true",
+    "localhost, localhost/web, true",
+    "docker.io, Host/web, false",
+    "a.test, sha256:ab, true"
+  })
+  void loginIsForTheImagesOfItsRegistry(String address, String image, boolean own) {
+    assertEquals(own, login(address).isFor(image));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.test:5000/web", "sha256:ab"})
+  void loginWithoutAnAddressBelongsToItsFirstImage(String image) {
+    RegistryAuth bound = login("").boundTo(image).boundTo("web");
+    assertTrue(bound.isFor(image));
+    assertFalse(bound.isFor("web"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.test", ""})
+  void outdatedTaskGetsNoLoginOfAnotherRegistry(String address) {
+    create();
+    cluster.tasks("s", "n1", "t1");
+    update(spec("a.test/web"), null, login(address));
+    assertEquals(FIRST, cluster.task("t1").registryAuth());
   }
 
   @Test

@@ -1,10 +1,12 @@
 package io.meshd.daemon.rest.container;
 
+import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.service.ProcessImage;
+import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
@@ -84,13 +86,21 @@ final class EngineRoutes {
     return exchange.method().equals("GET") && INSPECT.matcher(exchange.path()).matches();
   }
 
-  /** Answers with an empty digest for a process, which the CLI accepts. */
+  /**
+   * Answers with an empty digest for a process, which the CLI accepts. Refuses a login that the
+   * Engine would send to another registry than its own.
+   */
   private void distribution(Exchange exchange) throws IOException, InterruptedException {
     String image = exchange.param("image").replaceFirst("/json$", "");
     if (ProcessImage.isProcess(image)) {
       exchange.respond(
           200, Map.of("Descriptor", Map.of("digest", ""), "Platforms", java.util.List.of()));
       return;
+    }
+    String login = exchange.header(LeaderForwarder.REGISTRY_AUTH);
+    if (login != null && !new RegistryAuth(login).isFor(image)) {
+      throw new ApiException(
+          400, "X-Registry-Auth is for another registry than the image's: send its login, or none");
     }
     pass(exchange);
   }

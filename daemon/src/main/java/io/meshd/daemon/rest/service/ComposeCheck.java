@@ -1,10 +1,12 @@
 package io.meshd.daemon.rest.service;
 
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceSpecs;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,24 @@ final class ComposeCheck {
           Outcome.Reason.INVALID_ARGUMENT,
           "service %s would lose Compose's life cycle, and with it the data in its image's volumes: deploy it with a newer meshctl than 0.7"
               .formatted(old.name()));
+    }
+  }
+
+  /**
+   * Refuses an update that takes a service out of its project. Docker's stack client replaces all
+   * labels, and has removed the services of {@code --prune} before its first update.
+   */
+  static void requireProject(Services.ServiceSpec spec, Services.ServiceSpec old) {
+    Map<String, String> before = Objects.requireNonNullElse(old.labels(), Map.of());
+    if (before.containsKey(ComposeLabels.NODE)
+        && (spec.labels() == null || !spec.labels().containsKey(ComposeLabels.NODE))) {
+      throw ClusterAccess.refused(
+          Outcome.Reason.INVALID_ARGUMENT,
+          "service %s belongs to a Compose project, and would lose its node, settings and data by an update without the label %s, such as that of `docker stack deploy`: run `meshctl stack deploy --compose %s` in the project's directory, which also restores any services that --prune has removed"
+              .formatted(
+                  old.name(),
+                  ComposeLabels.NODE,
+                  before.getOrDefault(SpecOutline.STACK_LABEL, "STACK")));
     }
   }
 

@@ -25,6 +25,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and starts {@linkplain OneOffs one-off tasks}. Between the two calls the task's node
@@ -52,7 +53,12 @@ record OneOffRoutes(ClusterAccess cluster, Ids ids) {
     ClusterState state = proposer.state();
     String[] reference = exchange.param("id").split("\\.", 2);
     RequestFields fields = new RequestFields();
-    ServiceRecord service = requested(exchange, fields, reference[0], state);
+    ServiceRecord deployed =
+        state.services().values().stream()
+            .filter(one -> one.name().equals(reference[0]))
+            .findAny()
+            .orElse(null);
+    ServiceRecord service = requested(exchange, fields, reference[0], deployed, state);
     if (!ServiceSpecs.container(service.spec())) {
       throw new ApiException(
           400,
@@ -67,32 +73,27 @@ record OneOffRoutes(ClusterAccess cluster, Ids ids) {
     } catch (Refusal e) {
       throw ClusterAccess.error(e.outcome(), false);
     }
-    RegistryAuth sent = RegistryAuthHeader.of(exchange);
+    RegistryAuth login = new ServiceLogin(exchange, fields, service.spec()).choose(deployed);
     String id =
         ClusterAccess.propose(
             proposer,
             new Command.CreateOneOff(
-                cluster.now(),
-                ids.next(),
-                job,
-                place.slot(),
-                place.nodeId(),
-                sent == null ? service.registryAuth() : sent.orNull()));
+                cluster.now(), ids.next(), job, place.slot(), place.nodeId(), login.orNull()));
     List<String> warnings = fields.warnings();
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
 
   /** The service with the request's spec. That of a Compose project may not be deployed yet. */
   private static ServiceRecord requested(
-      Exchange exchange, RequestFields fields, String name, ClusterState state) {
+      Exchange exchange,
+      RequestFields fields,
+      String name,
+      @Nullable ServiceRecord deployed,
+      ClusterState state) {
     ServiceRecord service =
-        state.services().values().stream()
-            .filter(one -> one.name().equals(name))
-            .findAny()
-            .map(one -> one.with(ServiceBody.updated(exchange, fields, one, state)))
-            .orElseGet(
-                () ->
-                    ServiceRecord.unstored("", ServiceBody.created(exchange, fields, name, state)));
+        deployed == null
+            ? ServiceRecord.unstored("", ServiceBody.created(exchange, fields, name, state))
+            : deployed.with(ServiceBody.overridden(exchange, fields, deployed, state));
     if (!name.equals(service.name())) {
       throw new ApiException(400, "the spec must have the name of the service in the path");
     }

@@ -48,6 +48,14 @@ final class ServiceBody {
   /** The new spec of an existing service. */
   static Services.ServiceSpec updated(
       Exchange exchange, RequestFields fields, ServiceRecord old, ClusterState state) {
+    Services.ServiceSpec spec = overridden(exchange, fields, old, state);
+    ComposeCheck.requireProject(spec, old.spec());
+    return spec;
+  }
+
+  /** The spec of an existing service for a one-off task, which leaves the service as it is. */
+  static Services.ServiceSpec overridden(
+      Exchange exchange, RequestFields fields, ServiceRecord old, ClusterState state) {
     Services.ServiceSpec stored = old.spec();
     Services.ServiceSpec unlabeled = LabelSettings.reset(stored, stored);
     Services.ServiceSpec sent =

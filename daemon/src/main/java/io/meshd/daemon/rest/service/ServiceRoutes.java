@@ -193,7 +193,7 @@ final class ServiceRoutes {
     requireName(spec.name(), proposer.state());
     requireEngine(spec, proposer.state());
     survey.refuseTaken(spec, List.of(), proposer.state());
-    RegistryAuth auth = RegistryAuthHeader.of(exchange);
+    RegistryAuth auth = new ServiceLogin(exchange, fields, spec).choose(null).orNull();
     String id = ids.next();
     DataChecks data = new DataChecks(proposer.state(), Instant.parse(cluster.now()));
     ServiceRecord planned = ServiceRecord.unstored(id, spec);
@@ -202,8 +202,7 @@ final class ServiceRoutes {
     Map<Long, VolumeHome> homes = imported == null ? data.chosenHomes(exchange, planned) : imported;
     String deploy = deploy(exchange, proposer.state());
     Function<Services.ServiceSpec, Command> command =
-        one ->
-            new Command.CreateService(cluster.now(), id, one, forImage(spec, auth), homes, deploy);
+        one -> new Command.CreateService(cluster.now(), id, one, auth, homes, deploy);
     try {
       ClusterAccess.propose(proposer, command.apply(spec));
     } catch (ApiException e) {
@@ -215,12 +214,6 @@ final class ServiceRoutes {
     warnings.addAll(dataWarnings);
     warnings.addAll(AwaitedJobWarning.of(id, proposer.state()));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
-  }
-
-  /** Drops registry credentials of a process: it has no image. */
-  private static @Nullable RegistryAuth forImage(
-      Services.ServiceSpec spec, @Nullable RegistryAuth auth) {
-    return ServiceSpecs.container(spec) ? auth : null;
   }
 
   /**
@@ -268,7 +261,7 @@ final class ServiceRoutes {
     RequestFields fields = new RequestFields();
     if (rollback == null || rollback.isEmpty() || rollback.equals("none")) {
       spec = ServiceBody.updated(exchange, fields, service, proposer.state());
-      auth = forImage(spec, registryAuth(exchange, service));
+      auth = new ServiceLogin(exchange, fields, spec).replacement(service);
     } else if (!rollback.equals("previous")) {
       throw new ApiException(400, "unrecognized rollback option " + rollback);
     } else if (previous == null) {
@@ -333,27 +326,6 @@ final class ServiceRoutes {
     ServiceRecord service =
         Lookup.service(proposer.state(), exchange.json(JsonNode.class).path("Name").asText());
     update(exchange, proposer, service, service.version());
-  }
-
-  /** The new registry credentials, or null to keep the present ones. */
-  private static @Nullable RegistryAuth registryAuth(Exchange exchange, ServiceRecord service) {
-    RegistryAuth sent = RegistryAuthHeader.of(exchange);
-    if (sent != null) {
-      return sent;
-    }
-    String from = exchange.query("registryAuthFrom");
-    return switch (from == null ? "" : from) {
-      case "", "spec" -> null;
-      case "previous-spec" -> {
-        if (service.rollbackSpec() == null) {
-          throw new ApiException(400, "service does not have a previous spec");
-        }
-        yield service.previousRegistryAuth() == null
-            ? RegistryAuth.NONE
-            : service.previousRegistryAuth();
-      }
-      default -> throw new ApiException(400, "unsupported registryAuthFrom value");
-    };
   }
 
   /** Warns that all tasks are replaced for a published port, which Swarm's users do not expect. */

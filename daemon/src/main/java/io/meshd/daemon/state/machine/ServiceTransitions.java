@@ -135,7 +135,7 @@ final class ServiceTransitions {
     ServiceRecord updated = untouched ? old : edit.build(draft);
     put(draft, updated);
     SourceChanges.onUpdate(draft, old, updated);
-    updateTaskAuths(draft, old.id(), edit.registryAuth);
+    updateTaskAuths(draft, updated);
     if (!Objects.equals(ServiceAccess.of(spec), ServiceAccess.of(old.spec()))) {
       OneOffTransitions.applyPolicy(draft, spec);
     }
@@ -165,12 +165,21 @@ final class ServiceTransitions {
     return asked != null && ServiceSpecs.container(spec) ? asked.orNull() : null;
   }
 
-  /** Gives running tasks the new credentials, without replacing them: a pending pull uses them. */
-  private static void updateTaskAuths(
-      Draft draft, String serviceId, @Nullable RegistryAuth registryAuth) {
-    for (TaskRecord task : draft.groups.tasksOfService(draft, serviceId)) {
-      if (!task.status().state().terminal() && !Objects.equals(task.registryAuth(), registryAuth)) {
-        TaskTransitions.authorize(draft, task, registryAuth);
+  /**
+   * Gives running tasks the new credentials, without replacing them: a pending pull uses them. An
+   * outdated task with an image of another registry keeps its own.
+   */
+  private static void updateTaskAuths(Draft draft, ServiceRecord service) {
+    RegistryAuth login = service.registryAuth();
+    RegistryAuth bound =
+        login == null || !draft.means(CommandFormat.OWN_LOGINS)
+            ? null
+            : login.boundTo(RegistryAuth.imageOf(service.spec().taskTemplate()));
+    for (TaskRecord task : draft.groups.tasksOfService(draft, service.id())) {
+      if (!task.status().state().terminal()
+          && !Objects.equals(task.registryAuth(), login)
+          && (bound == null || bound.isFor(RegistryAuth.imageOf(task.spec())))) {
+        TaskTransitions.authorize(draft, task, login);
       }
     }
   }

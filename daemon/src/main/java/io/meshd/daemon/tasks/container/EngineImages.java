@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
@@ -79,7 +80,7 @@ final class EngineImages implements ImageStore {
     justPulled = pulled;
   }
 
-  /** Ensures a container's image and those that it mounts. The login goes only to its registry. */
+  /** Ensures a container's image and those that it mounts. */
   void ensureAll(
       String serviceId,
       DesiredContainer container,
@@ -98,7 +99,9 @@ final class EngineImages implements ImageStore {
         }
         ensure(
             image,
-            registry(image).equals(registry(container.image())) ? registryAuth : null,
+            registryAuth == null
+                ? null
+                : new RegistryAuth(registryAuth).boundTo(container.image()).header(),
             pulling);
       }
     }
@@ -117,7 +120,9 @@ final class EngineImages implements ImageStore {
   void ensure(String image, @Nullable String registryAuth, LongConsumer pulling)
       throws IOException {
     if (has(image)) {
-      if (!image.contains("@") && !image.startsWith("sha256:") && !isSilent(registry(image))) {
+      if (!image.contains("@")
+          && !image.startsWith("sha256:")
+          && !isSilent(RegistryAuth.registryOf(image))) {
         update(image, registryAuth, pulling);
       }
       return;
@@ -134,8 +139,12 @@ final class EngineImages implements ImageStore {
       // The Engine's answer ends with the connection, so an answer that was cut off looks complete.
       throw new IOException("the Docker Engine stopped while pulling image " + image);
     }
-    LOG.info("cannot pull image {}: {}", image, pulled.message());
-    throw new RefusedException(404, pulled.message());
+    String error = pulled.message();
+    if (registryAuth != null && !new RegistryAuth(registryAuth).isFor(image)) {
+      error += " (the service's login is for another registry, so it was not sent)";
+    }
+    LOG.info("cannot pull image {}: {}", image, error);
+    throw new RefusedException(404, error);
   }
 
   @Override
@@ -146,12 +155,6 @@ final class EngineImages implements ImageStore {
   private boolean isSilent(String registry) {
     Long since = silent.get(registry);
     return since != null && System.nanoTime() - since < REGISTRY_RESTS.toNanos();
-  }
-
-  /** Host and port of the image's registry; empty for Docker's own. */
-  private static String registry(String image) {
-    String first = image.substring(0, Math.max(0, image.indexOf('/')));
-    return first.contains(".") || first.contains(":") || first.equals("localhost") ? first : "";
   }
 
   /** Pulls an image that the Engine has; gives up if the registry does not answer soon. */
@@ -175,7 +178,7 @@ final class EngineImages implements ImageStore {
       if (answered.await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
         LOG.debug("image {}: {}", image, pull.get().message());
       } else {
-        silent.put(registry(image), System.nanoTime());
+        silent.put(RegistryAuth.registryOf(image), System.nanoTime());
         LOG.info("image {}: the registry does not respond, using the local copy", image);
       }
     } catch (ExecutionException e) {
@@ -201,7 +204,7 @@ final class EngineImages implements ImageStore {
   }
 
   /**
-   * Pulls an image.
+   * Pulls an image. Every stored login reaches the Engine here, and only for its own registry.
    *
    * @param heard gets the nanoseconds since the beginning when the registry has answered, or the
    *     Engine has given it up, and then those since the last call with each message of the Engine
@@ -213,7 +216,9 @@ final class EngineImages implements ImageStore {
             .formatted(Engine.encoded(name(image)), Engine.encoded(tag(image)));
     Pulled pulled = new Pulled("", false);
     Map<String, String> headers =
-        registryAuth == null ? Map.of() : Map.of(REGISTRY_AUTH, registryAuth);
+        registryAuth != null && new RegistryAuth(registryAuth).isFor(image)
+            ? Map.of(REGISTRY_AUTH, registryAuth)
+            : Map.of();
     long last = System.nanoTime();
     try (EngineAnswer answer = calls.engine().ask("POST", path, null, headers, PULL)) {
       last = tell(heard, last);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes.Access;
@@ -11,6 +12,7 @@ import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +32,7 @@ class EngineImagesTest {
 
   private final Set<String> images = ConcurrentHashMap.newKeySet();
   private final List<String> pulled = new CopyOnWriteArrayList<>();
+  private final List<String> withLogin = new CopyOnWriteArrayList<>();
   private final ApiServer server =
       new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
   private final CountDownLatch release = new CountDownLatch(1);
@@ -60,6 +63,9 @@ class EngineImagesTest {
             "/images/create",
             exchange -> {
               pulled.add(exchange.query("fromImage") + " " + exchange.query("tag"));
+              if (exchange.header("X-Registry-Auth") != null) {
+                withLogin.add(String.valueOf(exchange.query("fromImage")));
+              }
               release.await();
               throw new ApiException(404, "manifest unknown");
             });
@@ -92,6 +98,20 @@ class EngineImagesTest {
     assertEquals(List.of("app latest"), pulled);
     engine.ensure("app:latest" + DIGEST, null, _ -> {});
     assertEquals(List.of("app latest"), pulled);
+  }
+
+  @Test
+  void loginGoesOnlyToItsOwnRegistry() {
+    release.countDown();
+    String login =
+        Base64.getUrlEncoder()
+            .encodeToString(Json.bytes(Map.of("password", "p", "serveraddress", "a.test")));
+    assertThrows(RefusedException.class, () -> engine.ensure("a.test/app", login));
+    assertEquals(
+        "manifest unknown (the service's login is for another registry, so it was not sent)",
+        assertThrows(RefusedException.class, () -> engine.ensure("b.test/app", login))
+            .getMessage());
+    assertEquals(List.of("a.test/app"), withLogin);
   }
 
   @Test
