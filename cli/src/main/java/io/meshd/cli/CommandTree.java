@@ -58,6 +58,8 @@ import io.meshd.cli.service.ServiceUpdate;
 import io.meshd.cli.stack.StackCommand;
 import io.meshd.cli.stack.StackDeploy;
 import io.meshd.cli.stack.StackRollback;
+import io.meshd.cli.stack.StackStart;
+import io.meshd.cli.stack.StackStop;
 import io.meshd.cli.swarm.SwarmBackup;
 import io.meshd.cli.swarm.SwarmCa;
 import io.meshd.cli.swarm.SwarmInit;
@@ -148,6 +150,8 @@ final class CommandTree {
       case "stack rm" -> new StackCommand.Rm();
       case "stack rollback" -> new StackRollback();
       case "stack services" -> new StackCommand.ServicesOf();
+      case "stack start" -> new StackStart();
+      case "stack stop" -> new StackStop();
       case "config create" -> new ConfigCreate();
       case "config inspect" -> new ConfigInspect();
       case "config ls" -> new ConfigList();
@@ -259,7 +263,7 @@ final class CommandTree {
           case "service" ->
               "access create inspect logs ls move ps publish rebalance rm rollback run scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
-          case "stack" -> "deploy ls ps rm rollback services";
+          case "stack" -> "deploy ls ps rm rollback services start stop";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";
           case "plugin" -> "install rm";

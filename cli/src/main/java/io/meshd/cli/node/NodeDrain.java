@@ -7,6 +7,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.ClusterPoll;
@@ -240,6 +241,7 @@ public final class NodeDrain extends CliCommand {
     for (Services.Service service : services()) {
       Services.ServiceStatus status = service.serviceStatus();
       if (service.jobStatus() == null
+          && !ComposeLabels.isStopped(service.spec())
           && status != null
           && status.runningTasks() < status.desiredTasks()) {
         warnOfMissingReplicas(service, status);

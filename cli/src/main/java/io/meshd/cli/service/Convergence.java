@@ -35,6 +35,7 @@ final class Convergence {
   private final JobProgress job;
   private final Prospects prospects;
   private final Stopwatches watches;
+  private boolean wasRunning;
   private boolean converged;
   private long convergedAt;
   private List<String> runIds = List.of();
@@ -79,6 +80,13 @@ final class Convergence {
 
   private boolean isOver(Rollout rollout) {
     Services.Service service = rollout.service();
+    if (rollout.isStopped()) {
+      if (wasRunning) {
+        throw new Failure("service %s was stopped meanwhile".formatted(service.spec().name()));
+      }
+      return true; // the daemon has warned of that
+    }
+    wasRunning = true;
     Services.UpdateStatus status = service.updateStatus();
     if (status != null) {
       follow(status);

@@ -140,12 +140,20 @@ public record Rollout(
                 .formatted(HumanText.shortId(lost.getFirst().id()), service.spec().name()));
   }
 
+  /** Whether {@code stack stop} has stopped the service. */
+  boolean isStopped() {
+    return ComposeLabels.isStopped(service.spec());
+  }
+
   /** Why the leader holds the service's tasks back, or null. */
   @Nullable String reason() {
     String job = ComposeLabels.stoppedFor(service.spec());
     if (job != null) {
       return "a deploy has stopped it for the job %s: deploy again, or remove its label %s"
           .formatted(job, ComposeLabels.STOPPED_FOR);
+    }
+    if (isStopped()) {
+      return "it is stopped until " + ComposeLabels.howToStart(service.spec()) + " or a deploy";
     }
     Services.UpdateStatus update = service.updateStatus();
     return service.schedulingError() != null || update == null
@@ -155,13 +163,19 @@ public record Rollout(
 
   /** The verdict of a deploy, which also waits for the leader's, and fails after a rollback. */
   public Verdict judge(Instant now) {
-    return judge(now, service.updateStatus());
+    return isStopped() ? stopped(State.FAILED) : judge(now, service.updateStatus());
   }
 
   /** The verdict of a rollback that was asked for. */
   public Verdict judgeRollback(Instant now) {
     Services.UpdateStatus update = service.updateStatus();
-    return judge(now, update != null && update.is(UpdateState.ROLLBACK_COMPLETED) ? null : update);
+    return isStopped()
+        ? stopped(State.DONE)
+        : judge(now, update != null && update.is(UpdateState.ROLLBACK_COMPLETED) ? null : update);
+  }
+
+  private Verdict stopped(State state) {
+    return new Verdict(state, Objects.requireNonNull(reason()), Duration.ZERO, List.of());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.meshd.cli.service;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.ListFlags;
 import io.meshd.cli.format.HumanText;
@@ -77,6 +78,9 @@ public final class ServiceList extends CliCommand {
               text,
               status.completedTasks(),
               total == null ? status.desiredTasks() + status.completedTasks() : total);
+    }
+    if (ComposeLabels.isStopped(service.spec())) {
+      return text + " (stopped)";
     }
     Services.Placement placement = service.spec().taskTemplate().placement();
     Long max = placement == null ? null : placement.maxReplicas();

@@ -44,29 +44,35 @@ public final class ServiceScale extends CliCommand {
                 .formatted(argument));
       }
     }
-    List<String> scaled = new ArrayList<>();
-    Map<String, TaskStops> shrunk = new HashMap<>();
     List<String> errors = new ArrayList<>();
-    for (String argument : arguments) {
-      int equals = argument.indexOf('=');
-      String name = argument.substring(0, equals);
-      try {
-        scale(name, argument.substring(equals + 1), shrunk);
-        scaled.add(name);
-      } catch (Failure e) {
-        errors.add(name + ": " + e.text());
-      }
-    }
-    out().flush();
-    for (String name : detach ? List.<String>of() : scaled) {
-      try {
-        Convergence.await(session(), name, false);
-        TaskStops stops = shrunk.get(name);
-        if (stops != null) {
-          stops.await(() -> surplus(name));
+    List<String> failed = new ArrayList<>();
+    ScaleOrder order = new ScaleOrder(api(), arguments, !detach);
+    for (List<String> group : order.groups()) {
+      List<String> scaled = new ArrayList<>();
+      Map<String, TaskStops> shrunk = new HashMap<>();
+      for (String argument : group) {
+        String name = ScaleOrder.reference(argument);
+        try {
+          order.requireNoUser(argument, failed);
+          scale(name, argument.substring(name.length() + 1), shrunk);
+          scaled.add(name);
+        } catch (Failure e) {
+          failed.add(name);
+          errors.add(name + ": " + e.text());
         }
-      } catch (Failure e) {
-        errors.add(name + ": " + e.text());
+      }
+      out().flush();
+      for (String name : detach ? List.<String>of() : scaled) {
+        try {
+          Convergence.await(session(), name, false);
+          TaskStops stops = shrunk.get(name);
+          if (stops != null) {
+            stops.await(() -> surplus(name));
+          }
+        } catch (Failure e) {
+          failed.add(name);
+          errors.add(name + ": " + e.text());
+        }
       }
     }
     errors.forEach(session().err()::println);

@@ -7,6 +7,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.SignalHandler;
@@ -81,6 +82,9 @@ final class SlotWatch {
   }
 
   private boolean isStable(Reading now, boolean quiet) {
+    if (ComposeLabels.isStopped(now.service.spec())) {
+      return true;
+    }
     Services.ServiceMode mode = now.service.spec().mode();
     if (mode != null && mode.replicatedJob() != null) {
       return now.tasks.stream().allMatch(task -> task.status().hasEnded())

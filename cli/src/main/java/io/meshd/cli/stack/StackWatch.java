@@ -62,6 +62,7 @@ final class StackWatch {
 
   private Set<String> failed = Set.of();
   private boolean ofRollback;
+  private boolean ofStart;
   private Duration lastReading = Duration.ZERO;
 
   private final class Watched {
@@ -144,8 +145,14 @@ final class StackWatch {
     await(timeout, clock.nanoTime());
   }
 
+  /** Like {@link #await}, for {@code stack start}. */
+  void awaitStart(GoDuration timeout, long begunNanos) {
+    ofStart = true;
+    await(timeout, begunNanos);
+  }
+
   private String subject() {
-    return (ofRollback ? "rollback" : "deploy");
+    return ofRollback ? "rollback" : ofStart ? "start" : "deploy";
   }
 
   /**

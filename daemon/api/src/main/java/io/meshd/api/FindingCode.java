@@ -54,6 +54,7 @@ public enum FindingCode implements ApiEnum {
   // Services and networks
   SERVICE_DOWN("A service that should have tasks has none that is ready"),
   SERVICE_STARTING("A service has no ready task yet, for an ordinary reason"),
+  STACK_STOPPED("Services were stopped by `meshctl stack stop`"),
   REPLICAS_MISSING("A service has fewer ready tasks than it should"),
   CRASH_LOOP("Tasks of a service keep failing soon after their start"),
   KEEPS_RESTARTING(

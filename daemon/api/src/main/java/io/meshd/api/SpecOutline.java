@@ -4,6 +4,7 @@ import io.meshd.api.Services.ContainerSpec;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.api.settings.LabelKeys;
 import java.util.List;
@@ -58,8 +59,8 @@ public final class SpecOutline {
 
   /**
    * Keeps name, mode, start-first, networks, ports, the labels that the hostname's template names,
-   * the {@link FloatingConstraints}, and the stack of a service with a policy, whose rules depend
-   * on it.
+   * the {@link FloatingConstraints}, a stop, and the stack of a service that is stopped or has a
+   * policy.
    */
   public static ServiceSpec of(ServiceSpec spec) {
     String hostname = spec.taskTemplate().containerSpec().hostname();
@@ -74,7 +75,8 @@ public final class SpecOutline {
         .removeIf(
             key ->
                 !(template != null && template.contains(key))
-                    && !(policy && key.equals(STACK_LABEL))
+                    && !((policy || ComposeLabels.isStopped(spec)) && key.equals(STACK_LABEL))
+                    && !key.equals(ComposeLabels.STOPPED)
                     && !LabelKeys.is(key, FloatingConstraints.KEY));
     return withLabels(spec, named);
   }

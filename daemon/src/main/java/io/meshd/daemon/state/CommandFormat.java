@@ -188,6 +188,9 @@ public final class CommandFormat {
   /** Updates that give a new login only to the tasks whose image is in its registry. */
   public static final int OWN_LOGINS = 18;
 
+  /** Services that {@code stack stop} has stopped, and nodes that stop their kept containers. */
+  public static final int STOPPED_SERVICES = 18;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = STORED_HOLDS;
 

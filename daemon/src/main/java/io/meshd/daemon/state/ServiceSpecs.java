@@ -4,6 +4,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +135,8 @@ public final class ServiceSpecs {
 
   /** Whether the service is to have tasks, so that one is to be expected where none is ready. */
   public static boolean wantsTasks(Services.ServiceSpec spec) {
-    return !mode(spec).equals("replicated") || replicas(spec) > 0;
+    return !ComposeLabels.isStopped(spec)
+        && (!mode(spec).equals("replicated") || replicas(spec) > 0);
   }
 
   /**

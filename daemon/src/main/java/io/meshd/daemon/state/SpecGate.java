@@ -80,7 +80,9 @@ public record SpecGate<V>(
           new Label<>(
               CommandFormat.COMPOSE_ORDER,
               ComposeLabels.STOPPED_FOR,
-              spec -> ComposeLabels.stoppedFor(spec) != null));
+              spec -> ComposeLabels.stoppedFor(spec) != null),
+          new Label<>(
+              CommandFormat.STOPPED_SERVICES, ComposeLabels.STOPPED, ComposeLabels::isStopped));
 
   /**
    * A label that an older manager would store and ignore. The API refuses it until all managers

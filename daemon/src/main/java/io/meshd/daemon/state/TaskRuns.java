@@ -15,12 +15,22 @@ import org.jspecify.annotations.Nullable;
 public final class TaskRuns {
   private TaskRuns() {}
 
-  /** Whether a deploy has asked the node to start the task's stopped container. */
+  /** Whether {@code stack stop} asks the node to stop the task's container, and to keep it. */
+  public static boolean isAskedToStop(TaskRecord task, ClusterState state) {
+    ServiceRecord service = state.services().get(task.serviceId());
+    return service != null
+        && ComposeLabels.isStopped(service.spec())
+        && task.keepsContainer()
+        && task.reachable();
+  }
+
+  /** Whether a deploy or {@code stack start} asks the node to start the stopped container. */
   public static boolean isAskedToStart(TaskRecord task, ClusterState state) {
     ServiceRecord service = state.services().get(task.serviceId());
     Map<String, String> labels = service == null ? null : service.spec().labels();
     return service != null
         && labels != null
+        && !ComposeLabels.isStopped(service.spec())
         && task.status().betweenRuns()
         && service.isUpToDate(task)
         && TaskExits.runId(task.id(), task.status().exits())
@@ -34,6 +44,9 @@ public final class TaskRuns {
   public static TaskRecord present(TaskRecord task, ClusterState state) {
     TaskRecord.Status status = task.status();
     TaskExits exits = status.exits();
+    if (isAskedToStop(task, state) && !(status.betweenRuns() && status.staysStopped())) {
+      return task.with(TaskState.SHUTDOWN, status.withExits(null)); // until its node confirms
+    }
     if (exits == null) {
       return task;
     }

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -226,15 +227,9 @@ public final class ComposePlan implements DeployPlan {
       lifeCycle.apply(service, images.volumes(service));
       node.place(service, images);
       service.labels().put(ComposeLabels.DIRECTORY, project.directory().toString());
-      if (!service.dependencies.isEmpty()) {
-        service
-            .labels()
-            .put(
-                ComposeLabels.DEPENDS_ON,
-                service.dependencies.stream()
-                    .map(one -> one.target().name)
-                    .collect(Collectors.joining(",")));
-      }
+      labelDependencies(service, ComposeLabels.DEPENDS_ON, _ -> true);
+      labelDependencies(service, ComposeLabels.ONLY_STARTED, StartCondition::onlyStart);
+      labelDependencies(service, ComposeLabels.OPTIONAL, condition -> !condition.required());
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
       OwnAddress.apply(service, options.services().isEmpty());
@@ -247,6 +242,19 @@ public final class ComposePlan implements DeployPlan {
           .forEach(Setting::ignoreUnusedEntries);
     }
     root.refuseUnread();
+  }
+
+  /** Stores the order, for the commands that do not read the project's files. */
+  private static void labelDependencies(
+      PlannedService service, String label, Predicate<StartCondition> which) {
+    List<String> names =
+        service.dependencies.stream()
+            .filter(one -> which.test(one.condition()))
+            .map(one -> one.target().name)
+            .toList();
+    if (!names.isEmpty()) {
+      service.labels().put(label, String.join(",", names));
+    }
   }
 
   private void readDependencies(PlannedService service) {

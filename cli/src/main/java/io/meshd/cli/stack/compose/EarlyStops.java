@@ -89,7 +89,9 @@ final class EarlyStops {
    * so that a failed job does not start its old version.
    */
   private boolean wasDown(PlannedService service) {
+    // `stack start` must not start the old version of a stopped service after a migration.
     if (asked.contains(service.name)
+        || isStoppedByUser(service)
         || service.deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED_FOR)) {
       return false;
     }
@@ -97,6 +99,10 @@ final class EarlyStops {
     return !tasks.isEmpty()
         && tasks.stream()
             .allMatch(task -> task.status().hasEnded() && task.desires(TaskState.SHUTDOWN));
+  }
+
+  private static boolean isStoppedByUser(PlannedService service) {
+    return service.deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED);
   }
 
   private boolean hasStopped(PlannedService service) {
@@ -151,7 +157,9 @@ final class EarlyStops {
             && jobs.stream()
                 .allMatch(job -> failed.contains(job.name) ? end(job) : !mayRun(read(job)))) {
           change(service, spec -> spec.withObject("/Labels").remove(ComposeLabels.STOPPED_FOR));
-          started.add(service.name);
+          if (!isStoppedByUser(service)) {
+            started.add(service.name);
+          }
         } else {
           left.add(service.name);
         }

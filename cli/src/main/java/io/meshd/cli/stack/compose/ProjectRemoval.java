@@ -6,6 +6,7 @@ import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.ServiceOrder;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.TaskStops;
 import io.meshd.cli.grammar.Failure;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Removes a Compose project as {@code docker compose down} does: each service after its dependents
@@ -67,8 +67,8 @@ public final class ProjectRemoval {
         .distinct()
         .forEach(id -> remove("service", id, id));
     stops.await(this::tasksOfRemoved);
-    while (!services.isEmpty()) {
-      for (String name : unneeded()) {
+    for (List<String> group : new ServiceOrder(specs.values()).dependentsFirst(services.keySet())) {
+      for (String name : group) {
         remove("service", name, Objects.requireNonNull(services.remove(name)).path("ID").asText());
       }
       stops.await(this::tasksOfRemoved);
@@ -90,17 +90,6 @@ public final class ProjectRemoval {
     if (!errors.isEmpty()) {
       throw new Failure(String.join("\n", errors));
     }
-  }
-
-  /** Those on which no other depends. Deploys of single services can leave a cycle. */
-  private List<String> unneeded() {
-    Set<String> needed =
-        services.values().stream()
-            .map(one -> one.at("/Spec/Labels").path(ComposeLabels.DEPENDS_ON).asText())
-            .flatMap(names -> Stream.of(names.split(",", -1)))
-            .collect(Collectors.toSet());
-    List<String> free = services.keySet().stream().filter(one -> !needed.contains(one)).toList();
-    return free.isEmpty() ? List.copyOf(services.keySet()) : free;
   }
 
   private TaskStops.Reading tasksOfRemoved() {

@@ -8,6 +8,7 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Tells which nodes are too old for a deploy. */
 public final class NodeVersions {
@@ -20,6 +21,15 @@ public final class NodeVersions {
   public static List<String> blockers(ApiClient api) {
     return api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
         .filter(NodeVersions::blocks)
+        .map(node -> node.description().hostname())
+        .sorted()
+        .toList();
+  }
+
+  /** The hostnames of the managers, and of the nodes with these IDs, that lack a log format. */
+  public static List<String> older(ApiClient api, int format, Set<String> nodeIds) {
+    return api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
+        .filter(node -> (isManager(node) || nodeIds.contains(node.id())) && !knows(node, format))
         .map(node -> node.description().hostname())
         .sorted()
         .toList();

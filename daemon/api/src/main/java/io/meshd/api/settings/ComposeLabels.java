@@ -1,11 +1,14 @@
 package io.meshd.api.settings;
 
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,13 +34,22 @@ public final class ComposeLabels {
   /** On a service of a project: the names of those in its depends_on, separated by commas. */
   public static final String DEPENDS_ON = "meshd.compose.depends-on";
 
+  /** Those of {@link #DEPENDS_ON} whose health does not matter. */
+  public static final String ONLY_STARTED = "meshd.compose.depends-on.started";
+
+  /** Those of {@link #DEPENDS_ON} that are not required. */
+  public static final String OPTIONAL = "meshd.compose.depends-on.optional";
+
   /**
    * On a replicated service: the leader stops its tasks and starts none. The value is the job whose
    * migration needs that. No previous spec has this label, so no rollback stops a service.
    */
   public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
-  /** On a service of any stack: {@code stack stop} has stopped it. No previous spec has it. */
+  /**
+   * On a service of any stack: {@code stack stop} has stopped it. The leader ends its tasks and
+   * starts none, except that the node of a kept container stops that. No previous spec has it.
+   */
   public static final String STOPPED = "meshd.stack.stopped";
 
   /**
@@ -116,6 +128,32 @@ public final class ComposeLabels {
     others.remove(STOPPED);
     others.remove(STOPPED_FOR);
     return spec.withLabels(others);
+  }
+
+  /** The spec, with the label {@link #STOPPED} if the {@code present} one has it. */
+  public static Services.ServiceSpec withStopOf(
+      Services.ServiceSpec spec, Services.ServiceSpec present) {
+    if (!isStopped(present)) {
+      return spec;
+    }
+    Map<String, String> labels =
+        new LinkedHashMap<>(Objects.requireNonNullElse(spec.labels(), Map.of()));
+    labels.put(STOPPED, "true");
+    return spec.withLabels(labels);
+  }
+
+  /** The command that starts a service with the label {@link #STOPPED}. */
+  public static String howToStart(Services.ServiceSpec spec) {
+    String stack = spec.labels() == null ? null : spec.labels().get(SpecOutline.STACK_LABEL);
+    return stack == null
+        ? "`meshctl service update --label-rm %s %s`".formatted(STOPPED, spec.name())
+        : "`meshctl stack start %s %s`".formatted(stack, spec.name());
+  }
+
+  /** The services that a label such as {@link #DEPENDS_ON} names. */
+  public static List<String> names(Services.ServiceSpec spec, String key) {
+    String value = spec.labels() == null ? null : spec.labels().get(key);
+    return value == null ? List.of() : List.of(value.split(",", -1));
   }
 
   public static boolean isPlain(Services.TaskSpec task) {

@@ -5,6 +5,7 @@ import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.KeptAddresses;
 import io.meshd.daemon.state.NodeRecord;
@@ -128,11 +129,12 @@ final class ServiceTasks {
       picker.watchEverything(); // it may inherit the home of another service
     }
     if (ComposeLabels.stoppedFor(service.spec()) != null) {
-      for (Slot slot : bySlot.values()) {
-        Stream.concat(slot.live.stream(), slot.leaving.stream())
-            .forEach(task -> plan.end(task, TaskState.SHUTDOWN));
-      }
-      return bySlot.values();
+      return stop(bySlot.values(), _ -> false);
+    }
+    if (ComposeLabels.isStopped(service.spec())) {
+      // A start can name only one kept container.
+      boolean single = bySlot.values().stream().mapToLong(slot -> slot.live.size()).sum() == 1;
+      return stop(bySlot.values(), task -> single && isStoppedByItsNode(task));
     }
     int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {
@@ -155,6 +157,24 @@ final class ServiceTasks {
         .advance(bySlot.values(), startWait.ofUpdate());
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
+  }
+
+  /** Ends the tasks of a service that must not run, except those that may stay. */
+  private Collection<Slot> stop(Collection<Slot> slots, Predicate<TaskRecord> stays) {
+    slots.stream()
+        .flatMap(slot -> Stream.concat(slot.live.stream(), slot.leaving.stream()))
+        .filter(stays.negate())
+        .forEach(task -> plan.end(task, TaskState.SHUTDOWN));
+    return slots;
+  }
+
+  /** Whether the task of a stopped service keeps its container for the next start. */
+  private boolean isStoppedByItsNode(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return task.keepsContainer()
+        && task.status().state().compareTo(TaskState.STARTING) >= 0
+        && node != null
+        && (node.knows(CommandFormat.STOPPED_SERVICES) || task.status().staysStopped());
   }
 
   /** Ends the tasks on drained nodes whose replacement is ready, finds no node or has given up. */
@@ -286,6 +306,10 @@ final class ServiceTasks {
           }
         });
     Slot unassigned = all.remove("");
+    if (ComposeLabels.isStopped(service.spec())) {
+      byNode.getOrDefault("", List.of()).forEach(task -> plan.end(task, TaskState.REMOVE));
+      return stop(all.values(), _ -> false);
+    }
     Map<String, Deque<TaskRecord>> pending = new TreeMap<>();
     for (TaskRecord task : unassigned == null ? List.<TaskRecord>of() : unassigned.live) {
       pending.computeIfAbsent(AwaitedNode.shownNodeId(task), _ -> new ArrayDeque<>()).add(task);

@@ -15,6 +15,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import io.meshd.daemon.state.Times;
 import java.time.Duration;
 import java.time.Instant;
@@ -137,17 +138,17 @@ final class SlotBuilder {
 
   /**
    * Whether the task keeps its container while its node or Engine is away, because no successor
-   * would run anywhere else.
+   * would run anywhere else. A stopped container also stays on a drained node.
    */
   private boolean awaitsNode(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
     List<String> constraints = Constraint.of(task.spec());
     return task.keepsContainer()
         && node != null
-        && !node.drained()
+        && (!node.drained() || staysStopped(task))
         && HostAccessCheck.allows(node, task.spec())
         && Constraint.allMatch(constraints, node)
-        && (task.status().staysStopped()
+        && (staysStopped(task)
             || state.nodes().values().stream()
                 .noneMatch(
                     other ->
@@ -158,10 +159,12 @@ final class SlotBuilder {
    * Whether a task that loses its node gets a successor. Under Compose, the restart policy only
    * concerns the exits of a process.
    */
-  private static boolean isReplaceable(TaskRecord task) {
-    return task.keepsContainer()
-        ? !task.status().staysStopped()
-        : !RestartTiming.neverRestarts(task.spec());
+  private boolean isReplaceable(TaskRecord task) {
+    return task.keepsContainer() ? !staysStopped(task) : !RestartTiming.neverRestarts(task.spec());
+  }
+
+  private boolean staysStopped(TaskRecord task) {
+    return task.status().staysStopped() && !TaskRuns.isAskedToStart(task, state);
   }
 
   /** Whether the task is on a drained node, and its replacement starts first. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param serviceName for counters and logs
  * @param preserving what this node may use for {@link ClientAddress#PRESERVE}
  * @param backends ready tasks on any node; if empty, the port is bound and the kernel refuses
- * @param wantsTasks whether the service is to have tasks; false when it was scaled to 0
+ * @param wantsTasks whether the service is to have tasks; false when it is stopped or scaled to 0
  * @param floating whether {@code hostIp} moves between nodes; it is bound before the node has it
  * @param allow addresses and CIDR blocks of the clients that may use the port; null for everybody
  */

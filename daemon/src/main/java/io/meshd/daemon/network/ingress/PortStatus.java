@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param backends that may get new connections
  * @param bound false where another process holds the port, at least on the address that the node
  *     advertises
- * @param wantsTasks whether the service is to have tasks; false when it was scaled to 0
+ * @param wantsTasks whether the service is to have tasks; false when it is stopped or scaled to 0
  * @param problem null if a new connection would reach a task
  */
 public record PortStatus(

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toMap;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Overviews.Attempts;
 import io.meshd.api.Overviews.Attempts.Outcome;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -108,6 +109,13 @@ final class ClientFindings {
   private static void reportNoTask(
       String text, ServiceRecord server, ClusterState state, Notes notes) {
     if (ServiceCondition.withTasks(state).contains(server.name())) {
+      return;
+    }
+    if (ComposeLabels.isStopped(server.spec())) {
+      notes.note(
+          FindingCode.CLIENT_FINDS_NO_TASK,
+          text + server.name() + " is stopped",
+          ComposeLabels.howToStart(server.spec()) + " starts it");
       return;
     }
     boolean scaledDown =

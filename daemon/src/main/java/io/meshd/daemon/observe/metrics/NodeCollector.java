@@ -363,7 +363,7 @@ final class NodeCollector implements MultiCollector {
       gauges(
           "meshd_port_backends",
           "Tasks on any node that can accept new connections for a published port."
-              + " Absent if the service is scaled to 0.",
+              + " Absent if the service is stopped or scaled to 0.",
           ports.stream().filter(port -> port.wantsTasks() || !port.backends().isEmpty()).toList(),
           labels,
           port -> port.backends().size());
@@ -377,7 +377,7 @@ final class NodeCollector implements MultiCollector {
       gauges(
           "meshd_port_healthy",
           "1 if a new connection to a published port of this node would reach a task, otherwise 0."
-              + " Absent if the service is scaled to 0.",
+              + " Absent if the service is stopped or scaled to 0.",
           ports.stream().filter(port -> port.wantsTasks() || !port.backends().isEmpty()).toList(),
           labels,
           port -> port.problem() == null ? 1 : 0);

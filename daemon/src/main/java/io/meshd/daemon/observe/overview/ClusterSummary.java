@@ -17,6 +17,7 @@ import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.Traffic.Drop;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -267,7 +268,7 @@ final class ClusterSummary {
         global,
         global || ServiceSpecs.job(service.spec())
             ? shown.stream().filter(task -> task.desiredState() == TaskState.RUNNING).count()
-            : ServiceSpecs.replicas(service.spec()),
+            : ComposeLabels.isStopped(service.spec()) ? 0 : ServiceSpecs.replicas(service.spec()),
         running,
         ServiceSpecs.networks(service.spec()).stream()
             .map(network -> state.networks().get(network.target()))

@@ -80,6 +80,10 @@ final class Replicas {
   }
 
   ServiceCondition judge(VolumeWriters writers) {
+    if (ComposeLabels.isStopped(service.spec())) {
+      return new ServiceCondition(
+          service, 0, 0, 0, null, 0, null, null, null, null, List.of(), null);
+    }
     Collection<List<TaskRecord>> all =
         tasks.stream()
             .collect(

@@ -3,7 +3,9 @@ package io.meshd.daemon.rest.service;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.OneOffs;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.api.Services;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
@@ -272,7 +274,10 @@ final class ServiceRoutes {
       // The previous spec may have labels that an earlier meshd stored without reading them.
       spec =
           ServiceEdit.of(
-              LabelSettings.apply(previous, previous, fields::warn), previous, proposer.state());
+              ComposeLabels.withStopOf(
+                  LabelSettings.apply(previous, previous, fields::warn), service.spec()),
+              previous,
+              proposer.state());
       why = FixedText.ROLLBACK_BY_USER.text();
     }
     // Existing containers wait for an Engine that is down; a process would be replaced by nothing.
@@ -318,6 +323,12 @@ final class ServiceRoutes {
         RequestFields.printable(
             StopFirstWarning.of(service, proposer.state(), Instant.parse(cluster.now()))));
     warnings.addAll(SocketLabelCheck.warnings(spec, service.spec()));
+    if (ComposeLabels.isStopped(service.spec()) && ComposeLabels.isStopped(spec)) {
+      warnings.add(
+          PlainText.line(
+              "service %s stays stopped until %s or a deploy"
+                  .formatted(service.name(), ComposeLabels.howToStart(spec))));
+    }
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }
 

@@ -3,6 +3,7 @@ package io.meshd.daemon.state.view;
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -84,10 +85,16 @@ public final class StartOrder {
         .orElse(
             new Obstacle(
                 first
-                    + (lacksHealthCheck(state, first)
-                        ? " to run (its spec has no health check)"
-                        : " to be healthy"),
+                    + (isStopped(state, first)
+                        ? " to be started (it is stopped)"
+                        : lacksHealthCheck(state, first)
+                            ? " to run (its spec has no health check)"
+                            : " to be healthy"),
                 false));
+  }
+
+  private boolean isStopped(ClusterState state, String name) {
+    return find(state, name).filter(target -> ComposeLabels.isStopped(target.spec())).isPresent();
   }
 
   private boolean isAboutToRestart(ClusterState state, ServiceRecord target) {
@@ -135,6 +142,7 @@ public final class StartOrder {
       return Optional.of(name + ", which in turn waits for " + service.name() + " (a cycle)");
     }
     if (RestartTiming.neverRestarts(target.spec().taskTemplate())
+        && !isStopped(state, name)
         && !isReady(state, name)
         && !mayBecomeReady(state, target)) {
       return Optional.of(name + ", which runs only once, and counts only while it runs");

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import com.google.common.collect.Comparators;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.api.Services;
 import io.meshd.api.TaskExits;
 import io.meshd.api.TaskState;
@@ -44,6 +45,9 @@ final class ContainerRestarts {
 
   private volatile @Nullable RestartPermit permit;
 
+  /** Whether a request of {@link #stopIfAsked} is waiting for the container's exit. */
+  private volatile boolean stopPending;
+
   /** When the policy's next start is due; null until that is worked out after an exit. */
   private @Nullable Long restartNanos;
 
@@ -84,6 +88,33 @@ final class ContainerRestarts {
     return task.stored().restarts() != null && !task.stored().stopRequested();
   }
 
+  private boolean mustStop() {
+    RestartPermit now = permit;
+    return now != null && now.mustStop();
+  }
+
+  /** Stops the running container of a stopped service. The request blocks, so it has a thread. */
+  void stopIfAsked(String id) {
+    if (mustStop() && !stopPending) {
+      stopPending = true;
+      LOG.info(
+          "task {}: stopping its container, because the service is stopped", task.task().name());
+      Thread.ofVirtual().name("container-stop").start(() -> stop(id));
+    }
+  }
+
+  private void stop(String id) {
+    try {
+      engine.existing().stop(id, Duration.ofNanos(task.task().stopGraceNanos()));
+    } catch (IOException e) {
+      LOG.debug("cannot stop task {}: {}", task.task().id(), e.toString());
+      Uninterruptibles.sleepUninterruptibly(ContainerTask.RETRY);
+    } finally {
+      stopPending = false;
+      task.look();
+    }
+  }
+
   void onEngineChange() {
     prepared = false;
   }
@@ -106,7 +137,7 @@ final class ContainerRestarts {
                 policy());
     switch (cause) {
       case PROCESS -> record(exited, failure);
-      case USER -> record(history().stopped(stopped), STOPPED_BY_USER);
+      case USER -> record(history().stopped(stopped), mustStop() ? null : STOPPED_BY_USER);
       case UNKNOWN -> { // somebody may be working on the files of a stopped database
         if (exited.delay(policy()) == null) {
           record(exited, failure);
@@ -199,6 +230,9 @@ final class ContainerRestarts {
   /** Starts the stopped container if that is due. Returns the time until the next look at it. */
   Duration startIfDue(String id) throws IOException, InterruptedException {
     restoreSpec();
+    if (mustStop() && history().delay(policy()) != null) {
+      record(history().cancelled(), task.stored().err());
+    }
     Duration wait = untilRestart();
     boolean due = wait != null && !wait.isPositive();
     try {

@@ -394,6 +394,7 @@ final class ContainerTask extends ManagedTask {
         if (restarts.stopIfDataHasVanished(container)) {
           return;
         }
+        restarts.stopIfAsked(id);
       }
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());

@@ -11,6 +11,7 @@ import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -318,7 +319,7 @@ final class TaskPass {
 
   /** 3. Starts prepared tasks. The switch knows them by now, so their first packet passes. */
   void launch(ClusterState state, boolean stale, Predicate<String> mayStart) {
-    permitRestarts(state, id -> !stale && connected.contains(id) && mayStart.test(id));
+    permitRestarts(state, stale, id -> !stale && connected.contains(id) && mayStart.test(id));
     if (stale) {
       return;
     }
@@ -342,7 +343,9 @@ final class TaskPass {
   }
 
   /** Older managers could not record that a task is between two runs, so it ends for them. */
-  private void permitRestarts(ClusterState state, Predicate<String> mayStart) {
+  private void permitRestarts(ClusterState state, boolean stale, Predicate<String> mayStart) {
+    NodeRecord node = state.nodes().get(nodeId);
+    boolean drained = node != null && node.drained();
     for (TaskRecord record : own(state)) {
       if (record.keepsContainer()
           && !ended(record.id())
@@ -350,15 +353,20 @@ final class TaskPass {
         boolean wanted =
             record.reachable()
                 && record.desiredState() == TaskState.RUNNING
+                && !drained
                 && mayStart.test(record.id());
-        isolate(record, () -> tasks.keepContainer(record.id(), permit(record, state, wanted)));
+        boolean stops = !stale && TaskRuns.isAskedToStop(record, state);
+        isolate(
+            record, () -> tasks.keepContainer(record.id(), permit(record, state, wanted, stops)));
       }
     }
   }
 
-  private RestartPermit permit(TaskRecord record, ClusterState state, boolean wanted) {
+  private RestartPermit permit(
+      TaskRecord record, ClusterState state, boolean wanted, boolean stops) {
     return new RestartPermit(
-        wanted,
+        wanted && !stops,
+        stops,
         TaskRuns.isAskedToStart(record, state)
             ? TaskExits.runId(record.id(), record.status().exits())
             : null,

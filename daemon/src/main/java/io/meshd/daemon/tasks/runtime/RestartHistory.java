@@ -86,6 +86,13 @@ public record RestartHistory(
         staysStopped);
   }
 
+  /** After a stop of the service, between two runs: the container stays stopped. */
+  public RestartHistory cancelled() {
+    return exits == null
+        ? this
+        : new RestartHistory(new TaskExits(exits.count(), exits.latest(), true), 0, 0, null);
+  }
+
   /** After a start. One by a user renews the policy's attempts. */
   public RestartHistory started() {
     return exits != null && exits.staysStopped()

@@ -59,6 +59,9 @@ final class ScriptedNodes {
 
   /** Reports the task's next state if it is due, and returns the time at which it is due. */
   Instant advance(TaskRecord task, TaskScript script, Instant now) {
+    if (TaskRuns.isAskedToStop(task, cluster.state())) {
+      return stopContainer(task, script, now);
+    }
     Transition next = next(task, script);
     String run = TaskExits.runId(task.id(), task.status().exits());
     Duration wait = Duration.ZERO;
@@ -84,6 +87,34 @@ final class ScriptedNodes {
               withExits(task, status(task, next, script, at))
                   .withMountData(mountData(task, script)));
       cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
+    }
+    return due;
+  }
+
+  /** Stops the kept container of a stopped service. */
+  private Instant stopContainer(TaskRecord task, TaskScript script, Instant now) {
+    TaskRecord.Status status = task.status();
+    if (status.staysStopped() || status.state().compareTo(TaskState.STARTING) < 0) {
+      return Instant.MAX;
+    }
+    Instant due =
+        began
+            .computeIfAbsent(
+                TaskExits.runId(task.id(), status.exits()) + " stop", _ -> now.plus(latency.get()))
+            .plus(status.betweenRuns() ? Duration.ZERO : script.stop());
+    if (!due.isAfter(now)) {
+      String at = Times.format(now);
+      RestartHistory history =
+          status.betweenRuns()
+              ? history(task).cancelled()
+              : history(task)
+                  .stopped(new TaskExits.Run(status.timestamp(), at, "shutdown", 0, false));
+      histories.put(task.id(), history);
+      TaskRecord.Status stopped =
+          new TaskRecord.Status(TaskState.STARTING, at, "stopped", null, null, 0)
+              .withMountData(status.mountData())
+              .withExits(history.exits());
+      cluster.done(new Command.ReportTasks(at, List.of(new Command.Report(task.id(), stopped))));
     }
     return due;
   }

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.SlotHold;
@@ -24,6 +25,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +69,26 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     if (notes.isEmpty()) {
       notes.ok("no service is missing tasks (%d)".formatted(all.size()));
     }
+    noteStopped(state, notes);
+  }
+
+  private static void noteStopped(ClusterState state, Notes notes) {
+    Map<String, Set<String>> byStack = new TreeMap<>();
+    for (ServiceRecord service : state.services().values()) {
+      Map<String, String> labels = Objects.requireNonNullElse(service.spec().labels(), Map.of());
+      String stack = labels.get(SpecOutline.STACK_LABEL);
+      if (stack != null && ComposeLabels.isStopped(service.spec())) {
+        byStack.computeIfAbsent(stack, _ -> new TreeSet<>()).add(service.name());
+      }
+    }
+    byStack.forEach(
+        (stack, names) ->
+            notes
+                .about("stack", stack)
+                .note(
+                    FindingCode.STACK_STOPPED,
+                    "stack %s has stopped services: %s".formatted(stack, String.join(", ", names)),
+                    "`meshctl stack start %s` or a deploy starts them".formatted(stack)));
   }
 
   /**

@@ -1,0 +1,167 @@
+package io.meshd.cli.stack;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Services;
+import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.ServiceOrder;
+import io.meshd.cli.command.TaskStops;
+import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.stack.plan.StartCondition;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    description = {
+      "Start the stopped services of a stack, and wait for the result",
+      "",
+      "Each service starts when those that it depends on are ready. With SERVICE, only those and their dependencies start. Jobs are left alone."
+    })
+public final class StackStart extends CliCommand {
+  @Option(
+      names = {"-d", "--detach"},
+      description = "Exit when the last service has been told to start")
+  boolean detach;
+
+  @Option(
+      names = {"-q", "--quiet"},
+      description = "Suppress progress output")
+  boolean quiet;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "duration",
+      description =
+          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default: wait as long as there is progress)")
+  GoDuration timeout = new GoDuration(0);
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] STACK [SERVICE...]");
+  }
+
+  @Override
+  public int run() {
+    if (timeout.nanos() < 0) {
+      throw new Failure("--timeout must not be negative");
+    }
+    long begun = session().clock().nanoTime();
+    StackServices services = StackServices.read(api(), argument(0));
+    Map<String, Map<String, StartCondition>> dependencies = dependencies(services);
+    dependencies.keySet().forEach(name -> refuseMigration(services.get(name).spec()));
+    DeployedSpecs sent = new DeployedSpecs(api(), argument(0));
+    TaskStops stops = new TaskStops(session());
+    DeployStages stages =
+        new DeployStages(
+            dependencies,
+            name -> isStopping(name, stops) ? List.of(name) : List.of(),
+            name -> {
+              services.change(name, spec -> start(spec, services.tasks(List.of(name)).tasks()));
+              sent.onSent(name);
+              // On a terminal, a further line would displace those of the progress.
+              if (quiet || detach || !session().terminal()) {
+                out().println("Starting service " + name);
+                out().flush();
+              }
+            },
+            detach);
+    try {
+      new StackWatch(session(), argument(0), sent, stages, quiet).awaitStart(timeout, begun);
+    } catch (Failure e) {
+      Set<String> held = new TreeSet<>(dependencies.keySet());
+      held.removeAll(sent.names());
+      throw new Failure(
+          held.isEmpty()
+              ? e.text()
+              : "%s\nThese services were held back, and start when you repeat the command: %s"
+                  .formatted(e.text(), String.join(", ", held)));
+    }
+    if (!detach) {
+      out()
+          .println(
+              arguments.size() == 1
+                  ? "Stack " + argument(0) + " is started"
+                  : "Started " + String.join(", ", dependencies.keySet()));
+    }
+    return 0;
+  }
+
+  /** Those of the named services and of all that they need, in an order in which they can start. */
+  private Map<String, Map<String, StartCondition>> dependencies(StackServices services) {
+    ServiceOrder order = services.order();
+    Set<String> names = new TreeSet<>(services.select(arguments.subList(1, arguments.size())));
+    List.copyOf(names).forEach(name -> names.addAll(order.needs(name)));
+    names.removeIf(services::isJob);
+    Map<String, Map<String, StartCondition>> all = new LinkedHashMap<>();
+    for (List<String> group : order.dependentsFirst(names).reversed()) {
+      group.forEach(name -> all.put(name, conditions(name, services, order)));
+    }
+    return all;
+  }
+
+  /** In place of a job, which does not run again, a service waits for what that job needs. */
+  private static Map<String, StartCondition> conditions(
+      String name, StackServices services, ServiceOrder order) {
+    Services.ServiceSpec spec = services.get(name).spec();
+    Map<String, StartCondition> targets = new TreeMap<>();
+    for (String target : order.direct(name).stream().filter(order.needs(name)::contains).toList()) {
+      StartCondition own =
+          new StartCondition(
+              !ComposeLabels.names(spec, ComposeLabels.OPTIONAL).contains(target),
+              ComposeLabels.names(spec, ComposeLabels.ONLY_STARTED).contains(target));
+      (services.isJob(target) ? conditions(target, services, order) : Map.of(target, own))
+          .forEach(
+              (one, condition) ->
+                  targets.merge(one, condition, (old, next) -> old.needsReadiness() ? old : next));
+    }
+    return targets;
+  }
+
+  private static void refuseMigration(Services.ServiceSpec spec) {
+    String job = ComposeLabels.stoppedFor(spec);
+    if (job != null) {
+      throw new Failure(
+          "a deploy has stopped %1$s for the job %2$s, which may have migrated its data: deploy again; or, if the data is unchanged, run `meshctl service update --label-rm %3$s %1$s`"
+              .formatted(spec.name(), job, ComposeLabels.STOPPED_FOR));
+    }
+  }
+
+  /** A kept container can be asked to start only after its exit. */
+  private boolean isStopping(String name, TaskStops stops) {
+    StackServices now = StackServices.read(api(), argument(0));
+    Services.Service service = now.all().get(name);
+    return service != null
+        && ComposeLabels.isStopped(service.spec())
+        && ComposeLabels.isPlain(service.spec().taskTemplate())
+        && !stops.areOver(now.tasks(List.of(name)));
+  }
+
+  /** As under Compose, a plain service also starts if it has exited or was stopped otherwise. */
+  private static void start(ObjectNode spec, List<Tasks.Task> tasks) {
+    Services.ServiceSpec before = ApiClient.convert(spec, Services.ServiceSpec.class);
+    refuseMigration(before);
+    spec.withObject("/Labels").remove(ComposeLabels.STOPPED);
+    if (!ComposeLabels.isPlain(before.taskTemplate())
+        || spec.at("/Mode/Replicated/Replicas").asLong() == 0) {
+      return;
+    }
+    List<Tasks.Task> ended = tasks.stream().filter(task -> task.status().hasEnded()).toList();
+    List<Tasks.Task> kept = ended.stream().filter(task -> task.status().exits() != null).toList();
+    if (!kept.isEmpty()) {
+      spec.withObject("/Labels").put(ComposeLabels.START, kept.getFirst().runId());
+    } else if (ended.size() == tasks.size()) { // as after a prune of its container
+      spec.withObject("/TaskTemplate")
+          .put("ForceUpdate", spec.at("/TaskTemplate/ForceUpdate").asLong() + 1);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.meshd.cli.stack;
+
+import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.TaskStops;
+import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.stack.plan.NodeVersions;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+
+@Command(
+    description = {
+      "Stop the services of a stack, and wait until their tasks have stopped",
+      "",
+      "Each service stops before those that it depends on, and stays stopped until 'meshctl stack start' or a deploy. With SERVICE, only those stop. Jobs are left alone."
+    })
+public final class StackStop extends CliCommand {
+  /** The log format of the managers and nodes that know {@link ComposeLabels#STOPPED}. */
+  private static final int FORMAT = 18;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "STACK [SERVICE...]");
+  }
+
+  @Override
+  public int run() {
+    StackServices services = StackServices.read(api(), argument(0));
+    List<String> names = services.select(arguments.subList(1, arguments.size()));
+    List<Tasks.Task> tasks = services.tasks(names).tasks();
+    requireVersions(tasks);
+    warnOfJobs(services);
+    TaskStops stops = new TaskStops(session());
+    try {
+      for (List<String> group : services.order().dependentsFirst(names)) {
+        stops.note(services.tasks(group).tasks());
+        for (String name : group) {
+          out().println("Stopping service " + name);
+          out().flush();
+          services.change(
+              name, spec -> spec.withObject("/Labels").put(ComposeLabels.STOPPED, "true"));
+        }
+        // The tasks of a service that somebody has started again would never stop.
+        stops.await(() -> services.tasks(started(group).isEmpty() ? group : List.of()));
+        requireStopped(group);
+      }
+      requireStopped(names);
+    } catch (Failure e) {
+      throw new Failure(e.text() + "\nThe stop is not complete: repeat the command to continue.");
+    }
+    out()
+        .println(
+            arguments.size() == 1
+                ? "Stack " + argument(0) + " is stopped"
+                : "Stopped " + String.join(", ", names));
+    return 0;
+  }
+
+  /** An older manager would ignore the label, and an older node cannot keep a container for it. */
+  private void requireVersions(List<Tasks.Task> tasks) {
+    Set<String> keeping =
+        tasks.stream()
+            .filter(task -> ComposeLabels.isPlain(task.spec()) && !task.status().hasEnded())
+            .flatMap(task -> Stream.ofNullable(task.nodeId()))
+            .collect(Collectors.toSet());
+    List<String> older = NodeVersions.older(api(), FORMAT, keeping);
+    if (!older.isEmpty()) {
+      throw new Failure(
+          "stack stop needs this version on all managers, and on the nodes of plain Compose services: upgrade meshd on %s, or scale the services to 0"
+              .formatted(String.join(", ", older)));
+    }
+  }
+
+  private void warnOfJobs(StackServices services) {
+    List<String> jobs = services.all().keySet().stream().filter(services::isJob).toList();
+    TaskStops.Reading now = services.tasks(jobs);
+    now.tasks().stream()
+        .filter(task -> !task.status().hasEnded())
+        .flatMap(task -> Stream.ofNullable(now.specs().get(task.serviceId())))
+        .map(job -> "WARNING: job " + job.name() + " has not finished, and is not stopped")
+        .distinct()
+        .forEach(session().err()::println);
+  }
+
+  /** Those of the services that lack the label now. */
+  private List<String> started(List<String> names) {
+    return StackServices.read(api(), argument(0)).all().values().stream()
+        .filter(one -> names.contains(one.spec().name()) && !ComposeLabels.isStopped(one.spec()))
+        .map(one -> one.spec().name())
+        .toList();
+  }
+
+  private void requireStopped(List<String> names) {
+    List<String> started = started(names);
+    if (!started.isEmpty()) {
+      throw new Failure("somebody else has started " + String.join(", ", started) + " meanwhile");
+    }
+  }
+}
