@@ -212,6 +212,9 @@ final class NodeTasks implements AutoCloseable {
   void onState(ClusterState part) {
     NodeRecord node = part.nodes().get(nodeId);
     containers.onNodeLabels(node == null ? null : node.spec().labels());
+    if (node != null) {
+      containers.onNetworks(part.networks().keySet());
+    }
     states.onState(part);
     reconciler.onState(part);
   }

@@ -138,7 +138,7 @@ class OwnContainersTest {
     cluster.createNetwork("back", "--attachable", "--subnet", "10.5.0.0/24");
   }
 
-  /** The stopped container keeps the network in the Engine for a while. */
+  /** Because of the stopped container, the Engine may have the network a moment longer. */
   @Test
   void connectToRemovedNetworkLeavesTheContainerUnchanged() {
     cluster.createNetwork("gone", "--attachable");

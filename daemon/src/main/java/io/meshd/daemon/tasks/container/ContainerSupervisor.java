@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -351,6 +352,13 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   /** Takes this node's labels from each state, before a task is forgotten by it. Does not block. */
   public void onNodeLabels(@Nullable Map<String, String> labels) {
     kept.add(ComposeLabels.convertedVolumes(labels));
+  }
+
+  /** Takes the IDs of the cluster's networks from each state. Does not block. */
+  public void onNetworks(Set<String> ids) {
+    if (containers.networks().follow(ids)) {
+      orphans.soon();
+    }
   }
 
   /** Stops watching the containers, which run on. */

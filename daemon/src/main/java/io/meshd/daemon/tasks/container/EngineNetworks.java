@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes the Engine's networks for tasks, one for each network of the cluster. Such a network has
  * the cluster's name for it and its subnets: Docker accepts a fixed address for a container only
- * with a subnet. The name may be taken, also by a removed network of the cluster, which ended
- * containers keep in the Engine. Then the network's ID is added.
+ * with a subnet. The name may be taken, also by a removed network of the cluster that the Engine
+ * still has. Then the network's ID is added.
  */
 final class EngineNetworks {
   private final EngineCalls calls;
@@ -32,8 +32,18 @@ final class EngineNetworks {
   private JsonNode listed = MissingNode.getInstance();
   private long listedNanos = System.nanoTime();
 
+  /** The IDs of the cluster's networks; null until this node has a state. */
+  private volatile @Nullable Set<String> ofCluster;
+
   EngineNetworks(EngineCalls calls) {
     this.calls = calls;
+  }
+
+  /** Takes the IDs of the cluster's networks, and returns whether one may have been removed. */
+  boolean follow(Set<String> ids) {
+    Set<String> before = ofCluster;
+    ofCluster = ids;
+    return before != null && !ids.containsAll(before);
   }
 
   /**
@@ -135,10 +145,17 @@ final class EngineNetworks {
   }
 
   /**
-   * Whether a container is on the network, even a stopped one, which needs it to start. A container
-   * that was never started has only the network's name.
+   * Whether a stopped container needs the network to start. None can start on a network that the
+   * cluster has removed, whose name Compose may need. A container that was never started has only
+   * the network's name.
    */
-  private boolean hasContainers(JsonNode network) throws IOException {
+  private boolean isNeeded(JsonNode network) throws IOException {
+    Set<String> ids = ofCluster;
+    if (ids != null
+        && isForTasks(network)
+        && !ids.contains(network.path("Options").path(PluginOptions.NETWORK).asText())) {
+      return false;
+    }
     List<String> references = List.of(network.path("Id").asText(), network.path("Name").asText());
     String query =
         "/containers/json?all=true&limit=1&filters=" + Engine.query(Map.of("network", references));
@@ -146,7 +163,7 @@ final class EngineNetworks {
   }
 
   /**
-   * Removes the networks that no task of this node and no other container is on. Removes none while
+   * Removes the networks that no task of this node and no other container needs. Removes none while
    * somebody creates a container, which may be on any of them.
    */
   void removeOthers(Supplier<List<String>> inUse) throws IOException {
@@ -192,7 +209,7 @@ final class EngineNetworks {
             isForTasks(existing)
                 ? existing.path("Options").path(PluginOptions.NETWORK).asText()
                 : NetworkInstances.clusterId(existing);
-        if (!id.isEmpty() && !used.contains(id) && !hasContainers(existing)) {
+        if (!id.isEmpty() && !used.contains(id) && !isNeeded(existing)) {
           unused.add(existing);
         }
       }
@@ -201,7 +218,7 @@ final class EngineNetworks {
       }
       ErrorList errors = new ErrorList();
       for (JsonNode network : unused) {
-        if (!hasContainers(network)) { // a new one may have been ready meanwhile
+        if (!isNeeded(network)) { // a new one may have been ready meanwhile
           try {
             calls.delete("/networks/" + network.path("Id").asText());
           } catch (RefusedException e) {

@@ -1,7 +1,9 @@
 package io.meshd.daemon.tasks.container;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -126,6 +128,16 @@ class EngineNetworksTest {
     networks.removeOthers(List::of);
     assertEquals(
         List.of("data", "data.n2"), made.stream().map(n -> n.path("Name").asText()).toList());
+  }
+
+  @Test
+  void stoppedContainerDoesNotKeepNetworkThatTheClusterHasRemoved() throws IOException {
+    ensure("n1", "n2");
+    containersOn.addAll(List.of("e1", "e2"));
+    assertFalse(networks.follow(Set.of("n1", "n2")));
+    assertTrue(networks.follow(Set.of("n2")));
+    networks.removeOthers(List::of);
+    assertEquals(List.of("e2"), made.stream().map(one -> one.path("Id").asText()).toList());
   }
 
   @Test
