@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -81,6 +82,11 @@ public class DockerClient {
     line.addAll(List.of("stack", verb));
     line.addAll(arguments);
     return line;
+  }
+
+  /** The environment by which Docker's programs find their configuration. */
+  public Map<String, String> environment() {
+    return UserEnvironment.get();
   }
 
   public record Output(int exitCode, String out, String err) {}

@@ -40,6 +40,12 @@ public final class RegistryLogins {
    * @param warn takes a line if the file or the variable cannot be read, and so has no logins
    */
   public static RegistryLogins read(Map<String, String> environment, Consumer<String> warn) {
+    return new RegistryLogins(
+        config(environment, warn), environment, EnvironmentLogins.read(environment, warn));
+  }
+
+  /** The content of {@code config.json}; empty if it is missing or cannot be read. */
+  public static JsonNode config(Map<String, String> environment, Consumer<String> warn) {
     Path file = folder(environment).resolve("config.json");
     JsonNode config = Json.MAPPER.createObjectNode();
     try {
@@ -53,7 +59,7 @@ public final class RegistryLogins {
     } catch (IOException e) {
       warn.accept("WARNING: Error loading config file: " + FileErrors.text(file.toString(), e));
     }
-    return new RegistryLogins(config, environment, EnvironmentLogins.read(environment, warn));
+    return config;
   }
 
   private static Path folder(Map<String, String> environment) {

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -451,6 +452,38 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
     assertEquals(1, warnings.lines().filter(line -> line.contains("/rows")).count(), warnings);
     otherContainers.clear();
     assertTrue(compose(project, "--dry-run").err().contains("/rows starts empty"));
+  }
+
+  @Test
+  void newServiceNamesTheImageVolumesThatARemovedOneHasLeft() {
+    String project = "web: {volumes: [{type: volume, target: /assets}]}";
+    assertFalse(compose(project).err().contains("/assets"));
+    String volume = volume("s_web").replace("{{.Task.Slot}}", "1");
+    volumes.add(Map.of("Name", volume));
+    assertFalse(compose(project).err().contains("/assets"));
+    meshctl("stack rm s");
+    String warnings = compose(project).err();
+    assertTrue(warnings.contains("/assets keeps the files of the removed service"), warnings);
+    assertTrue(warnings.contains("`docker volume rm " + volume + "`"), warnings);
+  }
+
+  @Test
+  void takeoverNamesTheProxyVariablesWithoutTheirValues(@TempDir Path config) throws IOException {
+    Files.writeString(
+        config.resolve("config.json"),
+        """
+        {"proxies": {"default": {"httpProxy": "http://ann:gulliver@proxy", "noProxy": "db"},
+                     "tcp://other:2376": {"ftpProxy": "ftp://proxy"}}}
+        """);
+    ResolvedProject project =
+        new ResolvedProject("{web: {}, db: {environment: {HTTP_PROXY: '', no_proxy: x}}}", "{}");
+    project.configDirectory = config.toString();
+    String warnings = run("stack deploy --compose s", project).err();
+    assertTrue(
+        warnings.contains("services: web. If one needs them, set http_proxy, no_proxy in"),
+        warnings);
+    assertFalse(warnings.contains("gulliver"), warnings);
+    assertFalse(run("stack deploy --compose s", project).err().contains("proxy"));
   }
 
   @Test

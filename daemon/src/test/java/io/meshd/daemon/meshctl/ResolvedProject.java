@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.meshd.cli.command.DockerClient;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResolvedProject extends DockerClient {
   private final ObjectNode model;
+
+  /** The directory of Docker's {@code config.json}. */
+  String configDirectory = "/nonexistent";
 
   /** {@code rest}: top-level keys that replace the defaults, as a YAML map. */
   ResolvedProject(String services, String rest) {
@@ -35,6 +39,11 @@ final class ResolvedProject extends DockerClient {
 
   private static ObjectNode parse(String yaml) {
     return (ObjectNode) assertDoesNotThrow(() -> new YAMLMapper().readTree(yaml));
+  }
+
+  @Override
+  public Map<String, String> environment() {
+    return Map.of("DOCKER_CONFIG", configDirectory);
   }
 
   @Override

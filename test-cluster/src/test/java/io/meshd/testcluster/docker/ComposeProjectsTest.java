@@ -332,6 +332,16 @@ class ComposeProjectsTest {
         "part_db part_setup",
         project.sh(deploy + "setup | sed -n 's/^Would create service //p' | xargs"));
     assertSays(project.run("n1", deploy + "absent"), 1, "absent");
+
+    project.write("part.env", "COMPOSE_PROFILES=other, sql");
+    project.write(
+        "part.yaml",
+        "services: {db: {image: busybox, profiles: [sql]}, web: {image: busybox, depends_on: [db]}, setup: {image: busybox, profiles: [once]}}");
+    assertEquals(
+        "part_db part_setup part_web",
+        project.sh(
+            deploy
+                + "--env-file part.env setup web | sed -n 's/^Would create service //p' | sort | xargs"));
   }
 
   @Test

@@ -234,6 +234,7 @@ public final class ComposePlan implements DeployPlan {
       ServiceSender.keepFlags(service);
       OwnAddress.apply(service, options.services().isEmpty());
     }
+    ProxyVariables.warn(session.docker(), services.values(), report);
     new TiedReservations(stack, report).check(node.id(), services.values());
     root.ignore("name");
     if (services.size() < all.size()) {
@@ -291,7 +292,7 @@ public final class ComposePlan implements DeployPlan {
     services.values().forEach(new OtherOwners(stack, project.directory())::check);
     networks.refuseLeftovers();
     if (node.isCalled()) {
-      data.checkVolumes(root.get("volumes"));
+      data.checkVolumes(root.get("volumes"), oneOff);
     }
     data.nameAbandonedVolumes(root.get("volumes"));
     data.refuseRenamedWriters(obsolete().values());

@@ -22,7 +22,7 @@ final class ComposeProject {
   private final ComposeProgram compose;
   private final ComposeOptions options;
   private final List<String> profiles;
-  private final JsonNode model;
+  private JsonNode model;
   private @Nullable JsonNode probedHere;
   private @Nullable JsonNode probed;
   private @Nullable String defaultName;
@@ -31,15 +31,22 @@ final class ComposeProject {
     this.compose = ComposeProgram.find(docker);
     this.options = options;
     profiles = new ArrayList<>(options.profiles());
-    JsonNode active = read(List.of(), warn);
-    if (options.services().stream().allMatch(active.path("services")::has)) {
-      model = active;
-    } else {
+    model = read(List.of(), warn);
+    if (!options.services().stream().allMatch(model.path("services")::has)) {
       // Naming a service activates its profiles. Compose refuses an unknown name.
-      read(options.services(), warn)
-          .path("services")
-          .forEach(one -> one.path("profiles").forEach(name -> profiles.add(name.asText())));
+      JsonNode named = read(options.services(), warn).path("services");
+      if (profiles.isEmpty()) {
+        // With --profile, Compose ignores this variable.
+        Stream.of(variable("COMPOSE_PROFILES").split(",", -1))
+            .map(String::strip)
+            .filter(name -> !name.isEmpty())
+            .forEach(profiles::add);
+      }
+      named.forEach(one -> one.path("profiles").forEach(name -> profiles.add(name.asText())));
       model = read(List.of(), warn);
+      // Further secrets may need their variables.
+      probedHere = null;
+      probed = null;
     }
   }
 
@@ -143,6 +150,7 @@ final class ComposeProject {
         service
             .putObject("environment")
             .putNull("COMPOSE_FILE")
+            .putNull("COMPOSE_PROFILES")
             .putNull("COMPOSE_PATH_SEPARATOR")
             .putNull("COMPOSE_COMPATIBILITY");
     Stream.of("secrets", "configs")

@@ -146,7 +146,7 @@ record ExistingData(
   }
 
   /** Compares the volumes of the project's node with those that the stack will use. */
-  void checkVolumes(Setting declared) {
+  void checkVolumes(Setting declared, boolean oneOff) {
     Map<String, String> projects = new TreeMap<>();
     stack
         .fromEngine("/volumes")
@@ -171,6 +171,9 @@ record ExistingData(
     }
     for (PlannedService service : services) {
       requireKeptVolumes(service, projects.keySet());
+      if (service.deployed.isMissingNode() && !oneOff) {
+        describeAnonymousVolumes(service, projects);
+      }
       if (service.hasOwnPlacement()) {
         PlannedService.written(service.spec)
             .filter(volume -> projects.containsKey(volume) && service.localVolumes.contains(volume))
@@ -222,25 +225,25 @@ record ExistingData(
                     .formatted(volume, owner, stack.name()));
           }
         });
-    if (projects.containsValue(stack.name())) {
-      services.stream()
-          .filter(service -> service.deployed.isMissingNode())
-          .forEach(service -> warnOfEmptyVolumes(service, projects.keySet()));
-    }
   }
 
-  private void warnOfEmptyVolumes(PlannedService service, Set<String> existing) {
+  /** After {@code down}, Compose would give a new service empty ones, filled from its image. */
+  private void describeAnonymousVolumes(PlannedService service, Map<String, String> projects) {
     for (JsonNode mount : PlannedService.mounts(service.spec, "volume").toList()) {
+      String target = mount.path("Target").asText();
       String name = mount.path("Source").asText();
-      if (name.endsWith(MountSettings.PER_REPLICA)
-          && !hasContainerWith(service, mount.path("Target").asText())) {
+      if (!name.endsWith(MountSettings.PER_REPLICA)) {
+        continue;
+      }
+      String pattern = Pattern.quote(name.replace(MountSettings.PER_REPLICA, "")) + "\\d+";
+      List<String> kept = projects.keySet().stream().filter(one -> one.matches(pattern)).toList();
+      if (!kept.isEmpty()) {
         service.file.warn(
-            "%s %s, because Compose's anonymous volume stays behind"
-                .formatted(
-                    mount.path("Target").asText(),
-                    existing.contains(name.replace(MountSettings.PER_REPLICA, "1"))
-                        ? "has the data of the last stack"
-                        : "starts empty"));
+            "%s keeps the files of the removed service, and does not get those of its image as under Compose. To start afresh and lose that data, run `meshctl service rm %s`, then `docker volume rm %s` once its containers are gone, and deploy again"
+                .formatted(target, service.name, String.join(" ", kept)));
+      } else if (projects.containsValue(stack.name()) && !hasContainerWith(service, target)) {
+        service.file.warn(
+            target + " starts empty, because Compose's anonymous volume stays behind");
       }
     }
   }
