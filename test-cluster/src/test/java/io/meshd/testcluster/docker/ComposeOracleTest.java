@@ -65,7 +65,9 @@ class ComposeOracleTest {
     /** So no step renames a service. */
     PRUNES_LAST("`--prune` comes last"),
     /** See {@link #up}. */
-    DEPLOY_WAITS("The deploy fails if a service crashes");
+    DEPLOY_WAITS("The deploy fails if a service crashes"),
+    /** So the services connect to each other by name. */
+    DEFAULT_ROUTE("That address is only for egress");
 
     final String documented;
     final String underCompose;
