@@ -5,11 +5,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.function.Executable;
 
 /** All violations and measurements of one cell. Thread-safe. */
@@ -88,6 +90,11 @@ final class CellReport {
 
   @Override
   public String toString() {
-    return (passed() ? "PASS " : "FAIL ") + cell + "\n" + String.join("\n", lines);
+    // The violations come first, because the summary of a test run shortens long messages.
+    return (passed() ? "PASS " : "FAIL ")
+        + cell
+        + lines.stream()
+            .sorted(Comparator.comparing(line -> !line.startsWith(VIOLATION)))
+            .collect(Collectors.joining("\n", "\n", ""));
   }
 }
