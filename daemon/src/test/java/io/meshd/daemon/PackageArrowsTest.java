@@ -168,7 +168,7 @@ class PackageArrowsTest {
                           tasks.plugin tasks.reconcile
       rest.request:       cluster.command cluster.control http state state.format
       rest.service:       cluster.command cluster.control http observe.access rest.network
-                          cluster.orchestrate rest.request state state.format state.machine state.template
+                          cluster.orchestrate rest.request state state.format state.machine state.template state.check
                           rest.source state.view state.volume
       rest.source:        cluster.control http state state.format state.machine state.template
                           tasks.container

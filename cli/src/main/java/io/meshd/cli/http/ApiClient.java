@@ -19,8 +19,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the API with JSON in both directions. Every error is a {@link Failure}. */
@@ -47,11 +49,18 @@ public final class ApiClient {
   private final UnixHttp http;
   private final String prefix;
 
+  /** The headers of all requests, shared with the clients that are made from this one. */
+  private final Map<String, String> standing;
+
   /**
    * @param host {@code unix:///path} or {@code tcp://host[:port]}
    */
   public ApiClient(String host) {
-    this(host, httpOf(host, ServiceSetting.USER_AGENT), "/v" + Paths.COMMON_API_VERSION);
+    this(
+        host,
+        httpOf(host, ServiceSetting.USER_AGENT),
+        "/v" + Paths.COMMON_API_VERSION,
+        new ConcurrentHashMap<>());
   }
 
   public String host() {
@@ -60,17 +69,17 @@ public final class ApiClient {
 
   /** A client that asks in the daemon's newest API version. */
   public ApiClient newest() {
-    return new ApiClient(host, http, "");
+    return new ApiClient(host, http, "", standing);
   }
 
   /** A client that gets tasks as Docker's clients do; see {@link Tasks#keepsDesiredState}. */
   public ApiClient forDisplay() {
-    return new ApiClient(host, httpOf(host, "meshctl-ps"), prefix);
+    return new ApiClient(host, httpOf(host, "meshctl-ps"), prefix, standing);
   }
 
   /** A client that asks as another program would; {@code version} is a prefix such as /v1.47. */
   ApiClient as(String agent, String version) {
-    return new ApiClient(host, httpOf(host, agent), version);
+    return new ApiClient(host, httpOf(host, agent), version, standing);
   }
 
   /** Opens the response to a GET whatever its status is, to pass it on. */
@@ -78,7 +87,13 @@ public final class ApiClient {
     return send("GET", path, headers, null, false);
   }
 
-  private ApiClient(String host, UnixHttp http, String prefix) {
+  /** Sends this header with all further requests, also those of the clients made from this one. */
+  public void addHeader(String name, String value) {
+    standing.put(name, value);
+  }
+
+  private ApiClient(String host, UnixHttp http, String prefix, Map<String, String> standing) {
+    this.standing = standing;
     this.prefix = prefix;
     this.host = host;
     this.http = http;
@@ -205,7 +220,9 @@ public final class ApiClient {
       byte @Nullable [] body,
       boolean upgrade) {
     try {
-      return http.send(method, prefix + path, headers, body, upgrade);
+      Map<String, String> all = new HashMap<>(standing);
+      all.putAll(headers);
+      return http.send(method, prefix + path, all, body, upgrade);
     } catch (NoSuchFileException | ConnectException e) {
       throw absent();
     } catch (SocketException e) {

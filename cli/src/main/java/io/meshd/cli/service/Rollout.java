@@ -235,6 +235,18 @@ public record Rollout(
         && (update == null || !(update.rollback() || update.paused()));
   }
 
+  /**
+   * Whether an attempt of this job's present run is under way. After a failure, the next attempt
+   * counts only from its start, so that a job which keeps failing can be replaced.
+   */
+  public boolean hasRunningAttempt() {
+    boolean retries = current.stream().anyMatch(this::hasFailed);
+    return current.stream()
+        .filter(task -> isWanted(task) && !task.status().hasEnded())
+        .filter(task -> node(task).filter(node -> !TaskWaits.isLost(node)).isPresent())
+        .anyMatch(task -> !retries || task.is(TaskState.STARTING) || task.is(TaskState.RUNNING));
+  }
+
   /** Whether it is a job, or another service whose tasks have completed for good. */
   public boolean runsOnce() {
     return isJob()

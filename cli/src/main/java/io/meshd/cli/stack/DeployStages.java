@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -27,6 +28,12 @@ final class DeployStages {
   private final Consumer<String> sender;
   private List<String> stopping = List.of();
   private final boolean detach;
+  private Function<String, List<String>> jobsInTheWay = _ -> List.of();
+
+  /** The running jobs that hold back due services. */
+  private final Set<String> jobs = new TreeSet<>();
+
+  private Runnable whenAllSent = () -> {};
 
   /**
    * @param dependencies of each service, in an order in which the services can start
@@ -52,19 +59,32 @@ final class DeployStages {
                 .anyMatch(targets -> targets.containsKey(name) && targets.get(name).required()));
   }
 
-  /** For services that are sent already. */
-  static DeployStages none() {
-    return new DeployStages(Map.of(), _ -> List.of(), _ -> {}, false);
+  /** Holds a due service back while the function names running jobs that it would interrupt. */
+  DeployStages waitingFor(Function<String, List<String>> running) {
+    jobsInTheWay = running;
+    return this;
+  }
+
+  /** The action runs after the last service was sent, and again if it fails. */
+  void whenAllSent(Runnable action) {
+    whenAllSent = action;
   }
 
   /** Sends the services that wait for nothing. One that fails stays due. */
   void sendDue() {
     stopping = new ArrayList<>();
+    jobs.clear();
     for (String name :
         held.entrySet().stream()
             .filter(one -> one.getValue().isEmpty())
             .map(Map.Entry::getKey)
             .toList()) {
+      // A job also waits if its running attempt holds back a service that it needs.
+      List<String> inTheWay = jobs.contains(name) ? List.of(name) : jobsInTheWay.apply(name);
+      if (!inTheWay.isEmpty()) {
+        jobs.addAll(inTheWay);
+        continue;
+      }
       List<String> running = stopper.apply(name);
       stopping.addAll(running);
       stopped.addAll(running);
@@ -72,6 +92,10 @@ final class DeployStages {
         sender.accept(name);
         held.remove(name);
       }
+    }
+    if (allSent()) {
+      whenAllSent.run();
+      whenAllSent = () -> {};
     }
   }
 
@@ -126,7 +150,7 @@ final class DeployStages {
 
   /** Whether {@link #sendDue} has new work. */
   boolean hasDue() {
-    return stopping.isEmpty() && held.values().stream().anyMatch(Map::isEmpty);
+    return stopping.isEmpty() && jobs.isEmpty() && held.values().stream().anyMatch(Map::isEmpty);
   }
 
   boolean allSent() {
@@ -143,17 +167,20 @@ final class DeployStages {
             progress.show(
                 name,
                 HumanText.ellipsis(
-                    targets.isEmpty() && !stopping.isEmpty()
-                        ? "waiting for the stop of " + String.join(", ", stopping)
-                        : "waiting for " + String.join(", ", targets.keySet()),
+                    targets.isEmpty() && !jobs.isEmpty()
+                        ? "waiting for the end of " + String.join(", ", jobs)
+                        : targets.isEmpty() && !stopping.isEmpty()
+                            ? "waiting for the stop of " + String.join(", ", stopping)
+                            : "waiting for " + String.join(", ", targets.keySet()),
                     Math.max(12, 76 - name.length()))));
   }
 
   /** A line for an error, after a line feed; empty if all services were sent. */
-  String describeHeld() {
+  String describeHeld(String repeat) {
     return allSent()
         ? ""
-        : "\nThese services were held back, and change only when you deploy again: "
-            + String.join(", ", held.keySet());
+        : "\nThese services were held back, and change only when you %s again: %s"
+                .formatted(repeat, String.join(", ", held.keySet()))
+            + (jobs.isEmpty() ? "" : "\nThese jobs still run: " + String.join(", ", jobs));
   }
 }

@@ -1,189 +1,174 @@
 package io.meshd.cli.stack;
 
-import io.meshd.api.Paths;
+import io.meshd.api.Deploys;
 import io.meshd.api.Services;
-import io.meshd.api.SourceKind;
-import io.meshd.api.TaskState;
-import io.meshd.api.Tasks;
-import io.meshd.api.UpdateState;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
-import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.service.Rollout;
 import io.meshd.cli.service.RolloutReader;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/**
- * Rolls back the services that one deploy has changed, and says why it leaves any of them. It
- * removes nothing, and runs no job again.
- */
+/** Rolls back the services that one deploy has changed. It removes nothing, and runs no job. */
 final class DeployUndo {
-  private static final List<TaskState> STARTED =
-      List.of(TaskState.STARTING, TaskState.RUNNING, TaskState.COMPLETE, TaskState.FAILED);
-
+  private final DeployRun run;
   private final Session session;
   private final String stack;
-  private final boolean quiet;
+  private final long begunNanos;
 
-  /** The services of the deploy that keep their spec, each with the reason. */
-  private final List<String> left = new ArrayList<>();
+  /** The stack's services, by name. */
+  private final Map<String, Services.Service> services;
 
-  private boolean refused;
-
-  DeployUndo(Session session, String stack, boolean quiet) {
-    this.session = session;
-    this.stack = stack;
-    this.quiet = quiet;
+  DeployUndo(DeployRun run) {
+    this.run = run;
+    session = run.session();
+    stack = run.stack();
+    begunNanos = session.clock().nanoTime();
+    services = DeployedSpecs.read(session.api(), stack, "?undo=true");
   }
 
-  /** Undoes the stack's last deploy that changed something. */
-  void last(GoDuration timeout, boolean detach) {
-    Collection<Rollout> all = read();
-    if (all.isEmpty()) {
-      throw new Failure("nothing found in stack: " + stack);
+  /** Undoes the stack's last deploy that changed something, with the attempts that preceded it. */
+  void last(DeployTurn turn, boolean dryRun) {
+    String id = lastDeploy();
+    Predicate<Services.Service> ofDeploy =
+        one -> isOf(id, one) || (one.deploy() != null && UndoChoice.undoOf(one).unfinished());
+    UndoChoice choice = choose(ofDeploy, false);
+    RollbackPlan plan = plan(choice);
+    if (!plan.errors().isEmpty()) {
+      throw new Failure(
+          "the stack cannot be rolled back, and nothing was changed:\n  "
+              + String.join("\n  ", plan.errors()));
     }
-    String id =
-        all.stream()
-            .flatMap(one -> Stream.ofNullable(one.service().deploy()))
-            .max(Comparator.comparingLong(Services.Deploy::index))
-            .orElseThrow(
-                () ->
-                    new Failure(
-                        "no deploy by meshctl is recorded for stack %s: use `meshctl service rollback`, or deploy the older file"
-                            .formatted(stack)))
-            .id();
-    DeployedSpecs sent = send(all, id, false);
-    left.forEach(session.out()::println);
-    List<String> others = all.stream().filter(one -> !isOf(id, one)).map(DeployUndo::name).toList();
+    choice.left.forEach(session.out()::println);
+    List<String> others =
+        services.values().stream().filter(ofDeploy.negate()).map(one -> one.spec().name()).toList();
     if (!others.isEmpty()) {
       session.out().println("Not changed by the last deploy: " + String.join(", ", others));
     }
-    if (sent.names().isEmpty() && !refused) {
+    warnOfStopped(choice);
+    if (dryRun) {
+      plan.printDryRun();
+    } else {
+      turn.end(id, services.keySet());
+      carryOut(plan);
+    }
+    if (!choice.edited.isEmpty()) {
       throw new Failure(
-          "the last deploy of stack %s has left nothing to roll back: to go further back, deploy the older file"
-              .formatted(stack));
+          "the rollback of stack %s %s incomplete, because these services were changed after the deploy: %s. To undo the deploy there too, deploy the older file"
+              .formatted(stack, dryRun ? "would be" : "is", String.join(", ", choice.edited)));
     }
-    if (!detach) {
-      await(sent, timeout);
-    }
-    if (refused) {
-      throw new Failure("the rollback of stack %s is incomplete".formatted(stack));
-    }
-    if (!detach) {
-      session.out().println("Stack " + stack + " is rolled back");
+    if (!dryRun && !run.detach()) {
+      session
+          .out()
+          .println(
+              choice.steps.isEmpty()
+                  ? "Stack %s has nothing to roll back: to go further back, deploy the older file"
+                      .formatted(stack)
+                  : "Stack " + stack + " is rolled back");
     }
   }
 
-  /** Undoes a deploy that has just failed, and returns the end of its error. */
-  String afterFailure(String id, GoDuration timeout) {
-    DeployedSpecs sent = send(read(), id, true);
-    left.forEach(session.err()::println);
-    await(sent, timeout);
-    return sent.names().isEmpty()
+  /** Undoes what it can of a deploy that has just failed, and returns the end of its error. */
+  String afterFailure(String id) {
+    UndoChoice choice = choose(one -> isOf(id, one), true);
+    RollbackPlan plan = plan(choice);
+    plan.errors().forEach(error -> choice.left.add("Cannot roll back " + error));
+    if (choice.steps.removeIf(plan::refuses)) {
+      plan = plan(choice);
+    }
+    choice.left.forEach(session.err()::println);
+    carryOut(plan);
+    return choice.steps.isEmpty()
         ? "the deploy of stack %s has failed, and no further service was rolled back"
             .formatted(stack)
         : "the deploy of stack %s has failed, and these services were rolled back: %s"
-            .formatted(stack, String.join(", ", sent.names()));
+            .formatted(
+                stack,
+                choice.steps.stream()
+                    .map(RollbackPlan.Step::name)
+                    .collect(Collectors.joining(", ")));
   }
 
-  private Collection<Rollout> read() {
-    return new RolloutReader(session.api()).stack(stack, List.of()).values();
+  private String lastDeploy() {
+    if (services.isEmpty()) {
+      throw new Failure("nothing found in stack: " + stack);
+    }
+    Services.Service last =
+        services.values().stream()
+            .filter(one -> one.deploy() != null)
+            .max(Comparator.comparingLong(one -> Objects.requireNonNull(one.deploy()).index()))
+            .filter(one -> UndoChoice.undoOf(one).since() != Deploys.Since.OUTDATED)
+            .orElseThrow(
+                () ->
+                    new Failure(
+                        "no service of stack %s has a deploy by meshctl to undo: use `meshctl service rollback`, or deploy the older file"
+                            .formatted(stack)));
+    return Objects.requireNonNull(last.deploy()).id();
   }
 
-  /** Returns the services that are on their way back, also those that the leader rolls back. */
-  private DeployedSpecs send(Collection<Rollout> all, String id, boolean protectsData) {
+  private UndoChoice choose(Predicate<Services.Service> which, boolean protectsData) {
+    Map<String, Rollout> rollouts = new RolloutReader(session.api()).stack(stack, List.of());
+    UndoChoice choice = new UndoChoice(protectsData);
+    services.forEach(
+        (name, service) -> {
+          Rollout rollout = rollouts.get(name);
+          if (rollout != null && which.test(service)) {
+            choice.add(service, rollout);
+          }
+        });
+    return choice;
+  }
+
+  private RollbackPlan plan(UndoChoice choice) {
+    return new RollbackPlan(
+        session, choice.steps, services.values().stream().map(Services.Service::spec).toList());
+  }
+
+  private void warnOfStopped(UndoChoice choice) {
+    services.forEach(
+        (name, service) -> {
+          RollbackPlan.Step step =
+              choice.steps.stream().filter(one -> one.name().equals(name)).findAny().orElse(null);
+          String job = ComposeLabels.stoppedFor(service.spec());
+          if (job != null) {
+            warn(
+                name,
+                "a deploy has stopped it for the job %s. If it can read the data as it is now, run `meshctl service update --label-rm %s %s`"
+                    .formatted(job, ComposeLabels.STOPPED_FOR, name));
+          } else if (ComposeLabels.isStopped(service.spec())) {
+            // The response to an update has this warning.
+            if (step == null || !step.needsUpdate())
+              warn(name, "run `meshctl stack start %s %s` to start it".formatted(stack, name));
+          } else if (step != null && DeployedSpecs.replicas(step.spec()) == 0) {
+            warn(name, "it has 0 replicas");
+          }
+        });
+  }
+
+  private void warn(String stopped, String advice) {
+    session.err().println("WARNING: service %s stays stopped: %s".formatted(stopped, advice));
+  }
+
+  private void carryOut(RollbackPlan plan) {
     DeployedSpecs sent = new DeployedSpecs(session.api(), stack);
-    for (Rollout one : all.stream().filter(each -> isOf(id, each)).toList()) {
-      Services.UpdateStatus update = one.service().updateStatus();
-      String reason = obstacle(one, protectsData);
-      if (update != null && update.is(UpdateState.ROLLBACK_STARTED)) {
-        sent.onSent(name(one));
-      } else if (reason != null) {
-        left.add("Service %s stays as it is: %s".formatted(name(one), reason));
-      } else if (rollBack(one.service())) {
-        session.out().println("Rolling back service " + name(one));
-        sent.onSent(name(one));
-      }
-    }
-    session.out().flush();
-    return sent;
-  }
-
-  private boolean rollBack(Services.Service service) {
-    String path =
-        "%s/%s/update?version=%d&rollback=previous"
-            .formatted(Paths.SERVICES, service.id(), service.version().index());
+    DeployStages stages = run.stages(plan, run.prepare(plan, begunNanos), sent, "");
     try {
-      session.api().call("POST", path, service.spec());
-      return true;
-    } catch (ApiFailure e) {
-      refused = true;
-      left.add("Service %s cannot be rolled back: %s".formatted(service.spec().name(), e.text()));
-      return false;
+      new StackWatch(session, stack, sent, stages, run.quiet())
+          .awaitRollback(run.timeout(), begunNanos);
+    } catch (Failure e) {
+      throw DeployTurn.wasSuperseded(e)
+          ? e
+          : new Failure(e.text() + stages.describeHeld("run `meshctl stack rollback`"));
     }
   }
 
-  private void await(DeployedSpecs sent, GoDuration timeout) {
-    if (!sent.names().isEmpty()) {
-      new StackWatch(session, stack, sent, DeployStages.none(), quiet).awaitRollback(timeout);
-    }
-  }
-
-  private static @Nullable String obstacle(Rollout rollout, boolean protectsData) {
-    Services.Service service = rollout.service();
-    Services.ServiceSpec previous = service.previousSpec();
-    if (!Objects.requireNonNull(service.deploy()).current()) {
-      return service.updateStatus() != null && service.updateStatus().rollback()
-          ? "it is rolled back already"
-          : "it was changed after that deploy";
-    }
-    if (previous == null) {
-      return "that deploy has created it";
-    }
-    if (rollout.runsOnce()) {
-      return "a rollback would run it again";
-    }
-    boolean newImage =
-        !Objects.equals(container(previous).image(), container(service.spec()).image());
-    return protectsData
-            && newImage
-            && storesData(service)
-            && rollout.current().stream().anyMatch(DeployUndo::hasRun)
-        ? "its new image has run, and may have changed its data. If the old one can read that, run `meshctl service rollback %s`"
-            .formatted(name(rollout))
-        : null;
-  }
-
-  private static boolean storesData(Services.Service service) {
-    return Stream.ofNullable(container(service.spec()).mounts())
-        .flatMap(List::stream)
-        .anyMatch(SourceKind::writesData);
-  }
-
-  private static boolean hasRun(Tasks.Task task) {
-    return STARTED.stream().anyMatch(task::is)
-        || (task.status().hasEnded()
-            && task.status().containerStatus() != null
-            && !task.is(TaskState.REJECTED));
-  }
-
-  private static Services.ContainerSpec container(Services.ServiceSpec spec) {
-    return spec.taskTemplate().containerSpec();
-  }
-
-  private static boolean isOf(String id, Rollout rollout) {
-    Services.Deploy deploy = rollout.service().deploy();
+  private static boolean isOf(String id, Services.Service service) {
+    Services.Deploy deploy = service.deploy();
     return deploy != null && deploy.id().equals(id);
-  }
-
-  private static String name(Rollout rollout) {
-    return rollout.service().spec().name();
   }
 }

@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Remembers the specs that a deploy has sent, to notice when somebody else replaces one. */
 final class DeployedSpecs {
@@ -37,11 +38,17 @@ final class DeployedSpecs {
   /** Reads the stack as it is before the deploy. */
   DeployedSpecs(ApiClient api, String stack) {
     this.api = api;
+    before = read(api, stack, "");
+  }
+
+  /** A stack's services by name. {@code query}: with its question mark, or empty. */
+  static Map<String, Services.Service> read(ApiClient api, String stack, String query) {
     List<FilterSpec> label =
         List.of(new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack));
-    before =
-        api.list(Paths.SERVICES, label, Services.Service[].class).stream()
-            .collect(Collectors.toMap(one -> one.spec().name(), one -> one));
+    Map<String, Services.Service> services = new TreeMap<>();
+    api.list(Paths.SERVICES + query, label, Services.Service[].class)
+        .forEach(one -> services.put(one.spec().name(), one));
+    return services;
   }
 
   /** Expects the deploy itself to move services, which rewrites their constraints. */
@@ -71,7 +78,7 @@ final class DeployedSpecs {
     boolean sameHistory =
         first != null
             && Objects.equals(previous, first.previousSpec())
-            && Objects.equals(service.deploy(), first.deploy());
+            && Objects.equals(lastDeploy(service), lastDeploy(first));
     if (first != null
         && sameHistory
         && service.spec().equals(first.spec())
@@ -79,11 +86,16 @@ final class DeployedSpecs {
       unchanged.add(name);
     }
     if (previous != null && !essence(previous).equals(essence(service.spec()))) {
-      Services.ServiceSpec expected = sameHistory ? service.spec() : previous;
-      if (first == null || !essence(first.spec()).equals(essence(expected))) {
+      if (first == null
+          || !(essence(first.spec()).equals(essence(previous))
+              || (sameHistory && essence(first.spec()).equals(essence(service.spec()))))) {
         contested.add(name);
       }
     }
+  }
+
+  private static @Nullable Long lastDeploy(Services.Service service) {
+    return service.deploy() == null ? null : service.deploy().index();
   }
 
   /**
@@ -121,7 +133,7 @@ final class DeployedSpecs {
   }
 
   /** For a job, the completions that it needs. */
-  private static long replicas(Services.ServiceSpec spec) {
+  static long replicas(Services.ServiceSpec spec) {
     Optional<Services.ServiceMode> mode = Optional.ofNullable(spec.mode());
     return mode.map(Services.ServiceMode::replicated)
         .map(Services.Replicated::replicas)

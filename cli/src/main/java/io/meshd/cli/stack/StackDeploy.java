@@ -123,6 +123,7 @@ public final class StackDeploy extends CliCommand {
   }
 
   private int deployProject() {
+    DeployTurn turn = turn();
     ComposePlan checked =
         ComposePlan.of(
             session(),
@@ -143,7 +144,7 @@ public final class StackDeploy extends CliCommand {
     if (acceptData) {
       deployed.expectMoves();
     }
-    return carryOut(plan, deployed, begun);
+    return carryOut(plan, turn, deployed, begun);
   }
 
   private int deployStackFile() {
@@ -160,6 +161,7 @@ public final class StackDeploy extends CliCommand {
     if (dryRun || rollbackOnFailure) {
       NodeVersions.requireManagers(api(), dryRun ? "--dry-run" : "--rollback-on-failure");
     }
+    DeployTurn turn = turn();
     DeployedSpecs deployed = new DeployedSpecs(api(), argument(0));
     if (deployed.wasComposeProject()) {
       throw new Failure(
@@ -179,37 +181,41 @@ public final class StackDeploy extends CliCommand {
     if (plan.isEmpty() && ComposeHint.helps(docker.lastErrors())) {
       session().err().println(ComposeHint.TEXT);
     }
-    return plan.map(one -> carryOut(one, deployed, session().clock().nanoTime())).orElse(1);
+    return plan.map(one -> carryOut(one, turn, deployed, session().clock().nanoTime())).orElse(1);
+  }
+
+  private DeployTurn turn() {
+    return DeployTurn.take(api(), argument(0));
   }
 
   /** Applies the plan and watches the result. {@code begunNanos}: the start of the timeout. */
-  private int carryOut(DeployPlan plan, DeployedSpecs deployed, long begunNanos) {
+  private int carryOut(DeployPlan plan, DeployTurn turn, DeployedSpecs deployed, long begunNanos) {
     if (dryRun) {
       plan.printDryRun();
       return 0;
     }
     String id = session().clock().now().toEpochMilli() + "-" + Long.toHexString(begunNanos);
-    plan.prepare();
-    DeployStages stages =
-        new DeployStages(
-            plan.dependencies(),
-            plan::stopFor,
-            name -> report(name, plan.send(name, id), deployed),
-            detach);
+    turn.begin();
+    DeployRun run = new DeployRun(session(), argument(0), quiet, detach, timeout);
+    DeployStages stages = run.stages(plan, run.prepare(plan, begunNanos), deployed, id);
+    stages.whenAllSent(() -> turn.end(id, plan.dependencies().keySet()));
     StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, quiet);
     try {
       watch.await(timeout, begunNanos);
     } catch (Failure e) {
+      if (DeployTurn.wasSuperseded(e)) {
+        throw e;
+      }
       String cause =
           e.text()
-              + stages.describeHeld()
+              + stages.describeHeld("deploy")
               + plan.recover(watch.failed())
               + (compose && e.text().contains("unhealthy container") ? HEALTH_HINT : "");
       if (!rollbackOnFailure) {
         throw new Failure(cause);
       }
       session().err().println(cause);
-      throw new Failure(new DeployUndo(session(), argument(0), quiet).afterFailure(id, timeout));
+      throw new Failure(new DeployUndo(run).afterFailure(id));
     }
     plan.finish();
     if (!detach) {
@@ -220,15 +226,6 @@ public final class StackDeploy extends CliCommand {
 
   private List<String> paths() {
     return files.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
-  }
-
-  private void report(String name, String line, DeployedSpecs deployed) {
-    deployed.onSent(name);
-    // On a terminal, a further line would displace those of the progress.
-    if (quiet || detach || !session().terminal()) {
-      out().println(deployed.isUnchanged(name) ? "Service " + name + " is unchanged" : line);
-      out().flush();
-    }
   }
 
   private List<String> flags(DockerClient docker) {

@@ -11,13 +11,16 @@ import picocli.CommandLine.Option;
     description = {
       "Undo the last deploy that changed a stack, and wait for the result",
       "",
-      "It rolls back the services that still have that deploy's spec, and names the others. It runs no job again, and removes nothing."
+      "It restores the services in the order of their dependencies, and keeps a replica count or login that was set since. It runs no job again, and removes nothing. A service that somebody has edited since stays as it is, and the exit code is then 1."
     })
 public final class StackRollback extends CliCommand {
   @Option(
       names = {"-d", "--detach"},
       description = "Exit immediately instead of waiting for the stack services to converge")
   boolean detach;
+
+  @Option(names = "--dry-run", description = "Print what would change, and change nothing")
+  boolean dryRun;
 
   @Option(
       names = {"-q", "--quiet"},
@@ -41,7 +44,12 @@ public final class StackRollback extends CliCommand {
     if (timeout.nanos() < 0) {
       throw new Failure("--timeout must not be negative");
     }
-    new DeployUndo(session(), argument(0), quiet).last(timeout, detach);
+    DeployTurn turn = DeployTurn.take(api(), argument(0));
+    if (!dryRun) {
+      turn.begin(); // so that no deploy changes the stack after it was read
+    }
+    new DeployUndo(new DeployRun(session(), argument(0), quiet, detach, timeout))
+        .last(turn, dryRun);
     return 0;
   }
 }

@@ -140,9 +140,9 @@ final class StackWatch {
   }
 
   /** Like {@link #await}, for services that are rolled back on purpose. */
-  void awaitRollback(GoDuration timeout) {
+  void awaitRollback(GoDuration timeout, long begunNanos) {
     ofRollback = true;
-    await(timeout, clock.nanoTime());
+    await(timeout, begunNanos);
   }
 
   /** Like {@link #await}, for {@code stack start}. */
@@ -289,16 +289,16 @@ final class StackWatch {
     }
     Services.UpdateStatus update = one.rollout.service().updateStatus();
     // A rollback fails the deploy with its own cause.
-    boolean rollback = update != null && update.rollback();
+    boolean rollback = !ofRollback && update != null && update.rollback();
     if (!rollback && deployed.isOvertaken(one.rollout.service().spec())) {
       throw new Failure(
-          "the deploy of stack %s was overtaken: somebody else has changed service %s meanwhile"
-              .formatted(stack, name));
+          "the %s of stack %s was overtaken: somebody else has changed service %s meanwhile"
+              .formatted(subject(), stack, name));
     }
     if (!rollback && deployed.isContested(name)) {
       throw new Failure(
-          "the deploy of stack %s may have been overtaken: somebody else changed service %s at the same time"
-              .formatted(stack, name));
+          "the %s of stack %s may have been overtaken: somebody else changed service %s at the same time"
+              .formatted(subject(), stack, name));
     }
     return one;
   }

@@ -20,6 +20,9 @@ public final class DryRuns {
   /** The path of a call that updates the service which its body names. */
   public static final String UPDATE_SERVICE = Paths.SERVICES + "/update";
 
+  /** The path of a call that undoes the last deploy of the service which its body names. */
+  public static final String UNDO_SERVICE = Paths.SERVICES + "/undo";
+
   /** The path of a call that removes the service which its body names. */
   public static final String REMOVE_SERVICE = Paths.SERVICES + "/remove";
 

@@ -166,6 +166,9 @@ public final class Paths {
    */
   public static final String DRY_RUN = MESH + "/rehearsal";
 
+  /** The prefix of the routes of {@link Deploys}. */
+  public static final String DEPLOYS = MESH + "/deploys";
+
   /**
    * {@code POST}: creates a service as {@code /services/create} does. The parameter {@code homes}
    * is a JSON object with the hostname of the node that has each slot's data, by slot number.

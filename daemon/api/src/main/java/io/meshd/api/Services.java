@@ -26,6 +26,17 @@ public final class Services {
           name, other, taskTemplate, mode, updateConfig, rollbackConfig, networks, endpointSpec);
     }
 
+    /** The spec with that many replicas; unchanged for a global service or a job. */
+    public ServiceSpec withReplicas(long count) {
+      if (mode != null
+          && (mode.global() != null || mode.replicatedJob() != null || mode.globalJob() != null)) {
+        return this;
+      }
+      ServiceMode next = new ServiceMode(new Replicated(count), null);
+      return new ServiceSpec(
+          name, labels, taskTemplate, next, updateConfig, rollbackConfig, networks, endpointSpec);
+    }
+
     public ServiceSpec withTaskTemplate(TaskSpec other) {
       return new ServiceSpec(
           name, labels, other, mode, updateConfig, rollbackConfig, networks, endpointSpec);
@@ -713,11 +724,14 @@ public final class Services {
    *
    * @param index orders the deploys of a stack
    * @param current false after any other update
+   * @param undo only with the query parameter {@code undo}, and only if a manager has stored it
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Deploy(
       @JsonProperty("ID") String id,
       @JsonProperty("Index") long index,
-      @JsonProperty("Current") boolean current) {}
+      @JsonProperty("Current") boolean current,
+      @JsonProperty("Undo") Deploys.@Nullable Undo undo) {}
 
   public record Version(@JsonProperty("Index") long index) {}
 

@@ -121,7 +121,7 @@ final class DryRunRoutes {
           case Services.UpdateResponse updated -> updated.warnings();
           case null, default -> null;
         },
-        path.equals(DryRuns.UPDATE_SERVICE)
+        path.equals(DryRuns.UPDATE_SERVICE) || path.equals(DryRuns.UNDO_SERVICE)
             ? SpecDifference.of(call.body().path("Name").asText(), before, trial.state())
             : TrialPayloads.change(call, before, trial.state()),
         null);

@@ -99,6 +99,8 @@ public record RestApi(
                 services::createService,
                 DryRuns.UPDATE_SERVICE,
                 services::updateService,
+                DryRuns.UNDO_SERVICE,
+                services::undoService,
                 DryRuns.REMOVE_SERVICE,
                 services::removeService,
                 Paths.CONFIGS + DryRuns.UPDATE,

@@ -191,6 +191,9 @@ public final class CommandFormat {
   /** Services that {@code stack stop} has stopped, and nodes that stop their kept containers. */
   public static final int STOPPED_SERVICES = 18;
 
+  /** Services that keep the spec before their last deploy, and deploys that supersede others. */
+  public static final int UNDO_POINTS = 18;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = STORED_HOLDS;
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param ingressSource true once its ports follow {@link IngressSource}; null before, as 0.8 stores
  *     them
  * @param keptAddresses null unless it is a plain Compose service without virtual IPs
+ * @param deployTicket of the newest deploy or rollback of its stack, which alone may still write
  */
 public record ServiceRecord(
     String id,
@@ -56,7 +58,8 @@ public record ServiceRecord(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, SlotMove> slotMoves,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DeployMark deploy,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable KeptAddresses keptAddresses) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable KeptAddresses keptAddresses,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long deployTicket) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -69,7 +72,7 @@ public record ServiceRecord(
   public static ServiceRecord unstored(String id, Services.ServiceSpec spec) {
     return new ServiceRecord(
         id, 0, "", "", spec, null, 0, 0, List.of(), List.of(), null, null, null, null, null, null,
-        null, null, null, null, null);
+        null, null, null, null, null, null);
   }
 
   public String name() {
@@ -95,13 +98,45 @@ public record ServiceRecord(
     return kept == null || !chosen.isEmpty() ? chosen : List.of(kept.address());
   }
 
-  /** This record without its {@link #homes}, {@link #pulls} and {@link #moves}. */
-  public ServiceRecord withoutPlacement() {
+  /** This record without the fields that change although nobody has updated the service. */
+  public ServiceRecord withoutBookkeeping() {
     Edit edit = new Edit();
+    edit.deploy = null;
+    edit.deployTicket = null;
     edit.volumeHomes = null;
     edit.imagePulls = null;
     edit.slotMoves = null;
     return edit.build();
+  }
+
+  /** Null without a deploy to undo. For a mark of meshd 0.9, it is made from the previous spec. */
+  public @Nullable UndoPoint undoPoint() {
+    if (deploy == null || deploy.undo() != null || !deploy.current()) {
+      return deploy == null ? null : deploy.undo();
+    }
+    long replicas = ServiceSpecs.replicas(spec);
+    boolean stopped = previousSpec != null && ServiceSpecs.replicas(previousSpec) == 0;
+    return new UndoPoint(
+        previousSpec != null && stopped ? previousSpec.withReplicas(replicas) : previousSpec,
+        previousRegistryAuth,
+        UndoPoint.Phase.LAST,
+        replicas,
+        false,
+        false,
+        false);
+  }
+
+  /** The spec from which {@code stack rollback} would restore the service, or null. */
+  public Services.@Nullable ServiceSpec specBeforeDeploy() {
+    UndoPoint undo = undoPoint();
+    return undo == null ? null : undo.spec();
+  }
+
+  /** The present spec, and those that a rollback can restore. */
+  public Stream<Services.ServiceSpec> storedSpecs() {
+    return Stream.concat(
+        Stream.of(spec),
+        Stream.concat(Stream.ofNullable(previousSpec), Stream.ofNullable(specBeforeDeploy())));
   }
 
   /** This service with another spec, such as its previous one. */
@@ -276,6 +311,8 @@ public record ServiceRecord(
     public @Nullable DeployMark deploy = ServiceRecord.this.deploy;
     public @Nullable KeptAddresses keptAddresses = ServiceRecord.this.keptAddresses;
 
+    public @Nullable Long deployTicket = ServiceRecord.this.deployTicket;
+
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
       version = revision.version();
@@ -305,7 +342,8 @@ public record ServiceRecord(
           slotMoves,
           ingressSource,
           deploy,
-          keptAddresses);
+          keptAddresses,
+          deployTicket);
     }
   }
 

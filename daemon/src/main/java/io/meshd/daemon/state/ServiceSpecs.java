@@ -4,6 +4,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import java.util.List;
 import java.util.Map;
@@ -153,6 +154,11 @@ public final class ServiceSpecs {
       return 1;
     }
     return mode.replicated().replicas();
+  }
+
+  /** The name of the service's stack, or null. */
+  public static @Nullable String stack(Services.ServiceSpec spec) {
+    return spec.labels() == null ? null : spec.labels().get(SpecOutline.STACK_LABEL);
   }
 
   /** Number of a replicated job's tasks that may run at the same time, 1 by default. */

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RandomWaitsTest {
   private static final Pattern CAUSE =
       Pattern.compile(
-          "non-zero exit|exited with 0|No such image|no suitable node|overtaken|was removed|not found|rollback|paused"
+          "non-zero exit|exited with 0|No such image|no suitable node|overtaken|superseded|was removed|not found|rollback|paused"
               + "|is down|not ready|does not stop|waiting for|meanwhile|because");
 
   @TempDir Path directory;

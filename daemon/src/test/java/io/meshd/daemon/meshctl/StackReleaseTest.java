@@ -220,13 +220,15 @@ class StackReleaseTest extends MeshctlOnSimulation {
             "Rolling back service s_api",
             "s_added stays as it is: that deploy has created it",
             "s_migrate stays as it is: a rollback would run it again",
-            "s_worker stays as it is: it was changed after that deploy",
+            "Rolling back service s_worker",
             "Not changed by the last deploy: s_db",
             "Stack s is rolled back");
 
     assertEquals(List.of("v1"), runningScripts("s_api"));
     assertEquals(run, machine.service("s_migrate").jobIteration());
-    run("stack rollback s").assertFails("nothing to roll back");
+    assertEquals(List.of("v1", "v1"), runningScripts("s_worker"));
+    run("stack rollback s").assertPrints("s_api is rolled back already");
+    assertEquals(List.of("v1"), runningScripts("s_api"));
   }
 
   @Test

@@ -119,10 +119,10 @@ class StackUpdateTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void deployOfTheOldFileOvertakesAWaitingDeploy() {
+  void deployOfTheOldFileSupersedesAWaitingDeploy() {
     givenStack(web("v1", "Order: start-first"));
     after(3, () -> deploy(web("v1", "Order: start-first")).orFail());
-    deploy(web("start=never", "Order: start-first")).assertFails("was overtaken", "s_web");
+    deploy(web("start=never", "Order: start-first")).assertFails("stack s has superseded this one");
   }
 
   @ParameterizedTest

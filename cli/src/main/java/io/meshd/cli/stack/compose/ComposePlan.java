@@ -16,6 +16,7 @@ import io.meshd.cli.stack.plan.StartCondition;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -447,6 +448,21 @@ public final class ComposePlan implements DeployPlan {
         .filter(one -> one.name.equals(name))
         .findFirst()
         .orElseThrow();
+  }
+
+  @Override
+  public Collection<String> pruned() {
+    return options.prune() ? obsolete().keySet() : List.of();
+  }
+
+  @Override
+  public boolean replaces(String name) {
+    PlannedService service = named(name);
+    JsonNode now = service.isJob() ? stack.readAgain(name) : null;
+    return service.changesMode()
+        || (now != null
+            ? ServiceSender.differs(service, now)
+            : Objects.requireNonNull(check).replacesTasks("services." + service.key));
   }
 
   @Override

@@ -177,7 +177,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     var _ = stack.api().post(path, images.login(service), service.spec, JsonNode.class);
   }
 
-  private static boolean differs(PlannedService service, JsonNode deployed) {
+  static boolean differs(PlannedService service, JsonNode deployed) {
     return deployed.isMissingNode()
         || !container(service.spec).equals(container(deployed.path("Spec")));
   }

@@ -2,6 +2,7 @@ package io.meshd.cli.stack.file;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.cli.grammar.Failure;
@@ -38,6 +39,11 @@ final class AwaitedJobs {
     services.values().forEach(request -> add(request, List.of()));
     Set<String> jobs = new HashSet<>(services.keySet());
     jobs.removeIf(name -> !isJob(Objects.requireNonNull(services.get(name))));
+    requests.stream()
+        .flatMap(request -> awaited(request).stream())
+        .filter(AwaitedJobs::isJob)
+        .toList()
+        .forEach(job -> job.body().withObject("/Labels").put(ComposeLabels.AWAITED, "true"));
     requests.stream()
         .filter(request -> awaited(request).stream().anyMatch(AwaitedJobs::isJob))
         .forEach(request -> removeFromLabel(request.body().withObject("/Labels"), stack, jobs));

@@ -18,6 +18,7 @@ import io.meshd.cli.stack.plan.StartCondition;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -243,6 +244,27 @@ public final class StackFilePlan implements DeployPlan {
   @Override
   public Map<String, Map<String, StartCondition>> dependencies() {
     return dependencies;
+  }
+
+  @Override
+  public Collection<String> pruned() {
+    return Stream.concat(removed.values().stream(), removedLast.values().stream()).toList();
+  }
+
+  @Override
+  public boolean replaces(String name) {
+    ClientRequest write = Objects.requireNonNull(services.get(name));
+    if (check == null || write.creates()) {
+      return true;
+    }
+    if (!AwaitedJobs.isJob(write)) {
+      return check.replacesTasks(subject(write));
+    }
+    // An older deploy may have changed the job after the check.
+    JsonNode now = api.find(Paths.SERVICES, name, "");
+    return !check.changesNothing(subject(write))
+        || now == null
+        || !write.target().matches(".*[?&]version=%s(&.*)?".formatted(now.at("/Version/Index")));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.plan;
 
 import io.meshd.api.Paths;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +23,19 @@ public interface DeployPlan {
    * For each service's name, the services for which it waits; in an order in which they can start.
    */
   Map<String, Map<String, StartCondition>> dependencies();
+
+  /** False for the plan of a rollback. */
+  default boolean isDeploy() {
+    return true;
+  }
+
+  /** The names of the services that the plan removes. */
+  default Collection<String> pruned() {
+    return List.of();
+  }
+
+  /** Whether sending replaces the service's tasks; for a job, whether it changes the job. */
+  boolean replaces(String name);
 
   /** Stops what must not run beside the service, and returns the names of those that still do. */
   default List<String> stopFor(String name) {

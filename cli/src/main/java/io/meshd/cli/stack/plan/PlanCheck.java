@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,25 @@ public final class PlanCheck {
   public @Nullable String node(String id) {
     DryRuns.Answer answer = answers.get(id);
     return answer == null ? null : answer.node();
+  }
+
+  public boolean refuses(String id) {
+    DryRuns.Answer answer = answers.get(id);
+    return answer != null && answer.error() != null;
+  }
+
+  /** Whether that call is an update that replaces the service's tasks. */
+  public boolean replacesTasks(String id) {
+    return change(id).filter(DryRuns.Change::replacesTasks).isPresent();
+  }
+
+  /** Whether that call is an update that leaves the spec as it is. */
+  public boolean changesNothing(String id) {
+    return change(id).filter(change -> change.fields().isEmpty()).isPresent();
+  }
+
+  private Optional<DryRuns.Change> change(String id) {
+    return Optional.ofNullable(answers.get(id)).map(DryRuns.Answer::change);
   }
 
   public List<String> errors() {

@@ -46,6 +46,9 @@ public final class ComposeLabels {
    */
   public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
+  /** On a job of a stack file: other services wait for it, so no deploy may interrupt it. */
+  public static final String AWAITED = "meshd.stack.awaited";
+
   /**
    * On a service of any stack: {@code stack stop} has stopped it. The leader ends its tasks and
    * starts none, except that the node of a kept container stops that. No previous spec has it.

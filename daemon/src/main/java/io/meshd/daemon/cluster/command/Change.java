@@ -26,7 +26,8 @@ import org.pcollections.PMap;
  * A requested change as the audit log names it.
  *
  * @param verb create, update, remove, join and the like
- * @param kind network, service, node, secret, config, swarm, join-token, unlock-key or endpoint
+ * @param kind network, service, stack, node, secret, config, swarm, join-token, unlock-key or
+ *     endpoint
  * @param name empty where the object has none, or it is unknown
  * @param id empty where it is unknown
  * @param service for which an endpoint is attached or a one-off task created; otherwise empty
@@ -81,6 +82,8 @@ public record Change(String verb, String kind, String name, String id, String se
           service(c.cancel() ? "cancel-move" : "finish-move", before, c.serviceId());
       case Command.ForgetVolumes c ->
           named("forget-volumes", "node", before.nodes(), NodeRecord::hostname, c.nodeId());
+      case Command.BeginDeploy c -> new Change("begin-deploy", "stack", c.stack(), "");
+      case Command.EndDeploy c -> new Change("end-deploy", "stack", c.stack(), "");
       case Command.RequestPulls c -> service("report", before, c.serviceId());
       case Command.ReportPull c -> service("report", before, c.result().serviceId());
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());

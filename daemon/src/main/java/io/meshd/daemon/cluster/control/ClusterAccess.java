@@ -143,6 +143,10 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
     if (!proposer.confirm()) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
+    DeployTicket ticket = DeployTicket.of(exchange);
+    if (ticket != null) {
+      ticket.requireNewest(proposer.state());
+    }
     if (onlyReads(exchange)) {
       handler.handle(exchange, proposer);
       return;

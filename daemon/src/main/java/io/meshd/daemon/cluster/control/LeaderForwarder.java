@@ -4,6 +4,7 @@ import com.google.common.collect.MapMaker;
 import com.google.common.escape.Escaper;
 import com.google.common.net.PercentEscaper;
 import io.meshd.api.ApiVersion;
+import io.meshd.api.Deploys;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.command.Requester;
@@ -52,7 +53,7 @@ public final class LeaderForwarder {
 
   /** The client's headers that are passed on to the leader. */
   private static final List<String> CLIENT_HEADERS =
-      List.of(REGISTRY_AUTH, "Content-Type", "User-Agent");
+      List.of(REGISTRY_AUTH, Deploys.HEADER, "Content-Type", "User-Agent");
 
   /**
    * 421 Misdirected Request: this manager does not lead and has done nothing, so the caller may try

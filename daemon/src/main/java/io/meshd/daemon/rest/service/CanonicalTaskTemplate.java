@@ -49,7 +49,12 @@ final class CanonicalTaskTemplate {
 
   /** The template without unset and default values. Field paths begin at the template. */
   static JsonNode of(Services.TaskSpec template) {
-    JsonNode meaning = of("", Json.MAPPER.valueToTree(template));
+    return ofFields(Json.MAPPER.valueToTree(template));
+  }
+
+  /** The same for any fields of a spec. */
+  static JsonNode ofFields(JsonNode fields) {
+    JsonNode meaning = of("", fields);
     return meaning == null ? NODES.objectNode() : meaning;
   }
 

@@ -35,6 +35,7 @@ public final class ServiceApi {
   public void addTo(Routes routes, Ids ids) {
     new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers).addTo(routes);
     new TaskRoutes(cluster).addTo(routes);
+    new DeployRoutes(cluster).addTo(routes);
     new RebalanceRoutes(cluster, ids).addTo(routes);
     new OneOffRoutes(cluster, ids).addTo(routes);
     AccessRoutes.register(routes, cluster);
@@ -59,6 +60,12 @@ public final class ServiceApi {
   public ClusterAccess.OnLeader updateService(Ids ids) {
     return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
         ::updateByName;
+  }
+
+  /** The handler that undoes a service's last deploy in a dry run. */
+  public ClusterAccess.OnLeader undoService(Ids ids) {
+    return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
+        ::undoByName;
   }
 
   /** The handler that updates a secret or a config in a dry run. */

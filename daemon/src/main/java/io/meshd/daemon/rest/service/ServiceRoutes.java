@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.service;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Deploys;
 import io.meshd.api.OneOffs;
 import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
@@ -9,6 +10,7 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.DeployTicket;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -115,6 +117,8 @@ final class ServiceRoutes {
     }
     ClusterState state = versions.read(proposer.state());
     boolean status = exchange.flag("status");
+    boolean undo =
+        exchange.flag("undo") && CommandFormat.agreed(state) >= CommandFormat.UNDO_POINTS;
     Map<String, List<TaskRecord>> tasks =
         status
             ? state.tasks().values().stream().collect(Collectors.groupingBy(TaskRecord::serviceId))
@@ -134,6 +138,7 @@ final class ServiceRoutes {
                         Instant.parse(cluster.now()))
                     : ServiceView.of(service, false, state, problems, Instant.parse(cluster.now())))
         .map(view -> withTime(view, exchange))
+        .map(view -> undo ? ServiceView.withUndo(view, Lookup.service(state, view.id())) : view)
         .toList();
   }
 
@@ -173,7 +178,7 @@ final class ServiceRoutes {
   /**
    * The ID of the deploy that the call is part of; null for none, or if a manager cannot store it.
    */
-  private static @Nullable String deploy(Exchange exchange, ClusterState state) {
+  static @Nullable String deploy(Exchange exchange, ClusterState state) {
     String id = exchange.query("deploy");
     if (id != null && !id.matches("[a-z0-9-]{1,64}")) {
       throw new ApiException(
@@ -204,7 +209,9 @@ final class ServiceRoutes {
     Map<Long, VolumeHome> homes = imported == null ? data.chosenHomes(exchange, planned) : imported;
     String deploy = deploy(exchange, proposer.state());
     Function<Services.ServiceSpec, Command> command =
-        one -> new Command.CreateService(cluster.now(), id, one, auth, homes, deploy);
+        one ->
+            new Command.CreateService(
+                cluster.now(), id, one, auth, homes, deploy, DeployTicket.number(exchange));
     try {
       ClusterAccess.propose(proposer, command.apply(spec));
     } catch (ApiException e) {
@@ -250,12 +257,17 @@ final class ServiceRoutes {
 
   private void update(Exchange exchange, Proposer proposer) throws InterruptedException {
     long version = ClusterAccess.version(exchange, "service");
-    update(exchange, proposer, Lookup.service(proposer.state(), exchange.param("id")), version);
+    ServiceRecord service = Lookup.service(proposer.state(), exchange.param("id"));
+    update(exchange, proposer, service, version, exchange.query("rollback"));
   }
 
-  private void update(Exchange exchange, Proposer proposer, ServiceRecord service, long version)
+  private void update(
+      Exchange exchange,
+      Proposer proposer,
+      ServiceRecord service,
+      long version,
+      @Nullable String rollback)
       throws InterruptedException {
-    String rollback = exchange.query("rollback");
     Services.ServiceSpec spec;
     Services.ServiceSpec previous = service.rollbackSpec();
     String why = null;
@@ -264,6 +276,10 @@ final class ServiceRoutes {
     if (rollback == null || rollback.isEmpty() || rollback.equals("none")) {
       spec = ServiceBody.updated(exchange, fields, service, proposer.state());
       auth = new ServiceLogin(exchange, fields, spec).replacement(service);
+    } else if (rollback.equals(Deploys.ROLLBACK)) {
+      spec = ServiceEdit.of(DeployReversal.spec(service), service.spec(), proposer.state());
+      auth = DeployReversal.login(service, spec);
+      why = FixedText.ROLLBACK_BY_USER.text();
     } else if (!rollback.equals("previous")) {
       throw new ApiException(400, "unrecognized rollback option " + rollback);
     } else if (previous == null) {
@@ -291,6 +307,8 @@ final class ServiceRoutes {
     String rolledBack = why;
     String deploy = why == null ? deploy(exchange, proposer.state()) : null;
     RegistryAuth credentials = auth;
+    Command.Release release =
+        DeployReversal.classify(service, spec, Deploys.ROLLBACK.equals(rollback), proposer.state());
     try {
       versions.propose(
           proposer,
@@ -299,7 +317,15 @@ final class ServiceRoutes {
           state -> Lookup.service(state, service.id()).version(),
           newest ->
               new Command.UpdateService(
-                  cluster.now(), service.id(), newest, spec, rolledBack, credentials, deploy));
+                  cluster.now(),
+                  service.id(),
+                  newest,
+                  spec,
+                  rolledBack,
+                  credentials,
+                  deploy,
+                  DeployTicket.number(exchange),
+                  release));
     } catch (ApiException e) {
       ClusterState state = proposer.state();
       long newest = state.services().getOrDefault(service.id(), service).version();
@@ -334,9 +360,18 @@ final class ServiceRoutes {
 
   /** Updates the newest version of the service that the body names. */
   void updateByName(Exchange exchange, Proposer proposer) throws InterruptedException {
-    ServiceRecord service =
-        Lookup.service(proposer.state(), exchange.json(JsonNode.class).path("Name").asText());
-    update(exchange, proposer, service, service.version());
+    ServiceRecord service = named(exchange, proposer);
+    update(exchange, proposer, service, service.version(), null);
+  }
+
+  /** Undoes the last deploy of the service that the body names. */
+  void undoByName(Exchange exchange, Proposer proposer) throws InterruptedException {
+    ServiceRecord service = named(exchange, proposer);
+    update(exchange, proposer, service, service.version(), Deploys.ROLLBACK);
+  }
+
+  private static ServiceRecord named(Exchange exchange, Proposer proposer) {
+    return Lookup.service(proposer.state(), exchange.json(JsonNode.class).path("Name").asText());
   }
 
   /** Warns that all tasks are replaced for a published port, which Swarm's users do not expect. */

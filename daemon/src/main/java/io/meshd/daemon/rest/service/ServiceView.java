@@ -71,13 +71,30 @@ final class ServiceView {
         service.jobStatus(),
         problems.getOrDefault(service.id(), problems.get("")),
         LocalVolumes.describe(state, service, now),
-        mark == null ? null : new Services.Deploy(mark.id(), mark.version(), mark.current()),
+        mark == null ? null : new Services.Deploy(mark.id(), mark.version(), mark.current(), null),
         StartOrder.awaited(state, service),
         null);
   }
 
   /** The view with the leader's clock, by which a client tells the age of tasks. */
   static Services.Service withTime(Services.Service view, String now) {
+    return with(view, view.deploy(), now);
+  }
+
+  /** The view with what {@code stack rollback} would do to the service. */
+  static Services.Service withUndo(Services.Service view, ServiceRecord service) {
+    Services.Deploy deploy = view.deploy();
+    return deploy == null
+        ? view
+        : with(
+            view,
+            new Services.Deploy(
+                deploy.id(), deploy.index(), deploy.current(), DeployReversal.describe(service)),
+            view.time());
+  }
+
+  private static Services.Service with(
+      Services.Service view, Services.@Nullable Deploy deploy, @Nullable String now) {
     return new Services.Service(
         view.id(),
         view.version(),
@@ -91,7 +108,7 @@ final class ServiceView {
         view.jobStatus(),
         view.schedulingError(),
         view.localVolumes(),
-        view.deploy(),
+        deploy,
         view.awaitedService(),
         now);
   }
@@ -112,7 +129,7 @@ final class ServiceView {
   }
 
   /** Fills in the fields that Docker's responses always have. */
-  private static Services.ServiceSpec completed(Services.ServiceSpec spec) {
+  static Services.ServiceSpec completed(Services.ServiceSpec spec) {
     Services.EndpointSpec endpoint = spec.endpointSpec();
     return new Services.ServiceSpec(
         spec.name(),
@@ -165,7 +182,7 @@ final class ServiceView {
   }
 
   /** Fills in Swarm's defaults for what a {@link #completed} spec leaves out. */
-  private static Services.ServiceSpec withDefaults(Services.ServiceSpec spec) {
+  static Services.ServiceSpec withDefaults(Services.ServiceSpec spec) {
     Services.TaskSpec task = spec.taskTemplate();
     Services.ContainerSpec container = task.containerSpec();
     Services.RestartPolicy restart = task.restartPolicy();

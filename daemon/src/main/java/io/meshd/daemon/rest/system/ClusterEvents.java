@@ -169,7 +169,7 @@ public final class ClusterEvents implements StateListener {
 
   /** Where a service's volumes and images are is the scheduler's business, and no update. */
   private static Object withoutPlacement(Object record) {
-    return record instanceof ServiceRecord service ? service.withoutPlacement() : record;
+    return record instanceof ServiceRecord service ? service.withoutBookkeeping() : record;
   }
 
   @SuppressWarnings("ReferenceEquality") // a state shares what did not change with the one before

@@ -224,6 +224,8 @@ public final class StateGrowth {
           0;
       // These replace a short value, or remove.
       case Command.SetNodeStatus _,
+          Command.BeginDeploy _,
+          Command.EndDeploy _,
           Command.BeginTerm _,
           Command.SetDefaultPolicy _,
           Command.SetUpdateStatus _,

@@ -88,6 +88,8 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.BeginMove.class, name = "begin-move"),
   @JsonSubTypes.Type(value = Command.EndMove.class, name = "end-move"),
   @JsonSubTypes.Type(value = Command.ForgetVolumes.class, name = "forget-volumes"),
+  @JsonSubTypes.Type(value = Command.BeginDeploy.class, name = "begin-deploy"),
+  @JsonSubTypes.Type(value = Command.EndDeploy.class, name = "end-deploy"),
   @JsonSubTypes.Type(value = Command.CreateOneOff.class, name = "create-one-off"),
 })
 public sealed interface Command {
@@ -278,7 +280,7 @@ public sealed interface Command {
   /**
    * {@code registryAuth}: credentials that pull the image, or null. {@code homes}: where the slots
    * of an imported service have their data, or null. {@code deploy}: the ID of the deploy that
-   * sends it, or null.
+   * sends it, or null. {@code ticket}: that deploy's, or null.
    */
   record CreateService(
       String at,
@@ -286,7 +288,8 @@ public sealed interface Command {
       Services.ServiceSpec spec,
       @Nullable RegistryAuth registryAuth,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> homes,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy)
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long ticket)
       implements Command {
 
     public CreateService(
@@ -295,7 +298,7 @@ public sealed interface Command {
         Services.ServiceSpec spec,
         @Nullable RegistryAuth registryAuth,
         @Nullable Map<Long, VolumeHome> homes) {
-      this(at, id, spec, registryAuth, homes, null);
+      this(at, id, spec, registryAuth, homes, null, null);
     }
 
     public CreateService(
@@ -312,7 +315,9 @@ public sealed interface Command {
     public int format() {
       return Math.max(
           SpecGate.formatOf(spec),
-          homes == null && deploy == null ? CommandFormat.FIRST : CommandFormat.HELD_SLOTS);
+          ticket != null
+              ? CommandFormat.UNDO_POINTS
+              : homes == null && deploy == null ? CommandFormat.FIRST : CommandFormat.HELD_SLOTS);
     }
   }
 
@@ -321,7 +326,8 @@ public sealed interface Command {
    * rollback}: the reason for a rollback, where {@code spec} is the previous spec; null for any
    * other change. {@code registryAuth}: new credentials, or null to keep the current ones or, in a
    * rollback, to restore the previous ones. {@code deploy}: the ID of the deploy that sends it, or
-   * null.
+   * null. {@code ticket}: that of the deploy or stack rollback, or null. {@code release}: null if
+   * the spec is of another release than the present one.
    */
   record UpdateService(
       String at,
@@ -330,7 +336,9 @@ public sealed interface Command {
       Services.ServiceSpec spec,
       @Nullable String rollback,
       @Nullable RegistryAuth registryAuth,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy)
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String deploy,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long ticket,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Release release)
       implements Command {
 
     /** An update that is part of no deploy. */
@@ -341,7 +349,7 @@ public sealed interface Command {
         Services.ServiceSpec spec,
         @Nullable String rollback,
         @Nullable RegistryAuth registryAuth) {
-      this(at, service, version, spec, rollback, registryAuth, null);
+      this(at, service, version, spec, rollback, registryAuth, null, null, null);
     }
 
     /** False for the leader's rollback of a failed update. */
@@ -362,7 +370,41 @@ public sealed interface Command {
     @Override
     public int format() {
       return Math.max(
-          SpecGate.formatOf(spec), deploy == null ? CommandFormat.FIRST : CommandFormat.DEPLOY_IDS);
+          SpecGate.formatOf(spec),
+          ticket != null || release != null
+              ? CommandFormat.UNDO_POINTS
+              : deploy == null ? CommandFormat.FIRST : CommandFormat.DEPLOY_IDS);
+    }
+  }
+
+  /**
+   * How an update's spec relates to the present one. The API decides that, because clients write
+   * the same spec in many ways.
+   */
+  enum Release {
+    /** It at most scales, restarts, stops or starts the service. */
+    SAME,
+    /** It undoes the last deploy. */
+    UNDONE
+  }
+
+  /** A deploy or rollback begins to write, and supersedes those with a lower ticket. */
+  record BeginDeploy(String at, String stack, long ticket) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.UNDO_POINTS;
+    }
+  }
+
+  /**
+   * A deploy has sent all its {@code services}, by their names. What an unfinished deploy has
+   * changed in these now counts as its own.
+   */
+  record EndDeploy(String at, String stack, String deploy, List<String> services)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.UNDO_POINTS;
     }
   }
 

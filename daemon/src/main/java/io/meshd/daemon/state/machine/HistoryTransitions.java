@@ -92,6 +92,8 @@ final class HistoryTransitions {
           Command.SetUpdateStatus _,
           Command.SetVolumeHomes _,
           Command.ForgetVolumes _,
+          Command.BeginDeploy _,
+          Command.EndDeploy _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.CreateTasks _,

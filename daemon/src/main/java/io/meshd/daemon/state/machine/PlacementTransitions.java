@@ -2,11 +2,13 @@ package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.UndoPoint;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.RemovedVolumes;
@@ -54,6 +56,12 @@ final class PlacementTransitions {
     Services.ServiceSpec previous = service.previousSpec();
     edit.spec = Constraint.pinnedTo(service.spec(), target);
     edit.previousSpec = previous == null ? null : Constraint.pinnedTo(previous, target);
+    DeployMark mark = service.deploy();
+    UndoPoint undo = mark == null ? null : mark.undo();
+    Services.ServiceSpec beforeDeploy = service.specBeforeDeploy();
+    if (mark != null && undo != null && beforeDeploy != null) {
+      edit.deploy = mark.with(undo.with(Constraint.pinnedTo(beforeDeploy, target)));
+    }
     return !edit.spec.equals(service.spec()) || !Objects.equals(edit.previousSpec, previous);
   }
 

@@ -37,7 +37,7 @@ final class PreviousSpec {
     edit.previousSpecVersion = old.specVersion();
     edit.previousRegistryAuth = old.registryAuth();
     if (deploy != null) {
-      edit.deploy = new DeployMark(deploy, draft.version(), true);
+      edit.deploy = new DeployMark(deploy, draft.version(), true, null);
     } else if (edit.deploy != null) {
       edit.deploy = edit.deploy.overtaken();
     }

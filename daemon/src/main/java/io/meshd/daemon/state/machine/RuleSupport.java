@@ -81,6 +81,8 @@ public final class RuleSupport {
           Command.BeginMove _,
           Command.EndMove _,
           Command.ForgetVolumes _,
+          Command.BeginDeploy _,
+          Command.EndDeploy _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.RemoveService _,

@@ -4,7 +4,6 @@ import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -73,10 +72,9 @@ final class ServiceTransitions {
             null,
             null,
             SourceChanges.ingressSource(draft, spec),
-            command.deploy() == null
-                ? null
-                : new DeployMark(command.deploy(), draft.version(), true),
-            KeptAddressAllocator.allocate(draft, spec, empty.build())));
+            DeployTransitions.ofNewService(draft, command),
+            KeptAddressAllocator.allocate(draft, spec, empty.build()),
+            command.ticket()));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
   }
@@ -127,7 +125,11 @@ final class ServiceTransitions {
       edit.jobStatus = jobStatus(draft, iteration + 1);
     }
     edit.registryAuth = storedAuth(spec, registryAuth(command, old));
+    edit.deployTicket = DeployTransitions.ticket(old, command.ticket());
     PreviousSpec.update(draft, old, edit, command.deploy());
+    if (draft.means(CommandFormat.UNDO_POINTS)) {
+      DeployTransitions.onUpdate(draft, old, edit, command);
+    }
     if (edit.ingressSource == null && command.byUser()) {
       edit.ingressSource = SourceChanges.ingressSource(draft, spec);
     }

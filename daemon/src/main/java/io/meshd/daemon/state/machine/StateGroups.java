@@ -11,7 +11,6 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Finds the records that a command concerns without a walk through all others. One object follows
@@ -51,7 +50,8 @@ final class StateGroups {
   private final RecordGroups<ServiceRecord> servicesByPayload =
       new RecordGroups<>(
           service ->
-              Stream.concat(Stream.of(service.spec()), Stream.ofNullable(service.previousSpec()))
+              service
+                  .storedSpecs()
                   .flatMap(spec -> payloads(spec.taskTemplate()).stream())
                   .toList());
   private final RecordGroups<TaskRecord> tasksByPayload =

@@ -240,6 +240,8 @@ public final class NodeSecrets {
     edit.previousSpec = previous == null ? null : SpecOutline.withLabels(previous, null);
     edit.registryAuth = null;
     edit.previousRegistryAuth = null;
+    edit.deploy = edit.deploy == null ? null : edit.deploy.with(null);
+    edit.deployTicket = null;
     edit.volumeHomes = null;
     edit.imagePulls = null;
     edit.slotMoves = null;

@@ -63,7 +63,8 @@ public final class NeededImages implements StateListener {
   }
 
   private static List<String> images(ServiceRecord service) {
-    return Stream.concat(Stream.of(service.spec()), Stream.ofNullable(service.previousSpec()))
+    return service
+        .storedSpecs()
         .flatMap(spec -> Stream.ofNullable(spec.taskTemplate().containerSpec().image()))
         .toList();
   }

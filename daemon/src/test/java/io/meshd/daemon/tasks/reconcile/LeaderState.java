@@ -317,6 +317,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     put(service);
   }

@@ -1,0 +1,47 @@
+package io.meshd.cli.stack;
+
+import io.meshd.api.Deploys;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * The place of this command among the deploys and rollbacks of its stack; see {@link Deploys}.
+ *
+ * @param ticket 0 if the managers are too old to order deploys
+ */
+record DeployTurn(ApiClient api, String stack, long ticket) {
+  /** Call it first, so that a slow plan does not make an older deploy the newer one. */
+  static DeployTurn take(ApiClient api, String stack) {
+    String path = Deploys.TICKET + "?stack=" + ApiClient.encode(stack);
+    try {
+      return new DeployTurn(api, stack, api.get(path, Deploys.Ticket.class).number());
+    } catch (ApiFailure e) {
+      if (e.notFound()) {
+        return new DeployTurn(api, stack, 0); // meshd 0.9
+      }
+      throw e;
+    }
+  }
+
+  /** Supersedes the older deploys and rollbacks. A newer one makes all further calls fail. */
+  void begin() {
+    if (ticket != 0) {
+      api.addHeader(Deploys.HEADER, ticket + " " + ApiClient.encode(stack));
+      api.call("POST", Deploys.BEGIN, null);
+    }
+  }
+
+  /** Records that the deploy has sent all these services. */
+  void end(String deploy, Collection<String> services) {
+    if (ticket != 0) {
+      api.call("POST", Deploys.END + "?deploy=" + deploy, new Deploys.End(List.copyOf(services)));
+    }
+  }
+
+  static boolean wasSuperseded(Failure failure) {
+    return failure instanceof ApiFailure response && response.status() == Deploys.SUPERSEDED;
+  }
+}

@@ -1,0 +1,215 @@
+package io.meshd.cli.stack;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Deploys;
+import io.meshd.api.DryRuns;
+import io.meshd.api.Json;
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.api.UpdateState;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.ServiceOrder;
+import io.meshd.cli.command.Session;
+import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.VersionedChange;
+import io.meshd.cli.stack.plan.DeployPlan;
+import io.meshd.cli.stack.plan.PlanCheck;
+import io.meshd.cli.stack.plan.StartCondition;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** The updates that undo a deploy, in the order of the restored specs. */
+final class RollbackPlan implements DeployPlan {
+  /** The conditions of {@code depends_on} are not stored, so each counts as the strictest. */
+  private static final StartCondition READY = new StartCondition(true, false);
+
+  private final Session session;
+  private final ApiClient api;
+
+  /** By name, in the order in which they are sent. */
+  private final Map<String, Step> steps = new LinkedHashMap<>();
+
+  private final Map<String, Map<String, StartCondition>> dependencies = new LinkedHashMap<>();
+  private final PlanCheck check;
+
+  /**
+   * One service that is to have the version from before the deploy.
+   *
+   * @param spec that version
+   * @param undone whether it has that spec already
+   * @param stoppedAtEngine whether somebody has stopped its container with {@code docker stop}
+   */
+  record Step(
+      Services.Service service,
+      Services.ServiceSpec spec,
+      boolean undone,
+      boolean stoppedAtEngine) {
+    String name() {
+      return spec.name();
+    }
+
+    Services.Deploy deploy() {
+      return Objects.requireNonNull(service.deploy());
+    }
+
+    boolean isStopped() {
+      return stoppedAtEngine || !ComposeLabels.withoutStop(service.spec()).equals(service.spec());
+    }
+
+    /** A rollback that has paused is tried again. */
+    boolean needsUpdate() {
+      Services.UpdateStatus update = service.updateStatus();
+      return !undone || (update != null && update.is(UpdateState.ROLLBACK_PAUSED));
+    }
+
+    /** For a deploy that meshd 0.9 has recorded, that version is the previous spec. */
+    boolean hasUndoPoint() {
+      return deploy().undo() != null;
+    }
+  }
+
+  /** {@code stack}: the present specs of all its services. */
+  RollbackPlan(Session session, List<Step> all, Collection<Services.ServiceSpec> stack) {
+    this.session = session;
+    api = session.api();
+    Map<String, Services.ServiceSpec> specs = new HashMap<>();
+    stack.forEach(spec -> specs.put(spec.name(), spec));
+    all.forEach(step -> specs.put(step.name(), step.spec()));
+    ServiceOrder order = new ServiceOrder(specs.values());
+    // A service needs more others than each of those does. Where the order is free, the last
+    // change is undone first, because it may have taken a port that an earlier one gave up.
+    all.stream()
+        .sorted(
+            Comparator.comparing((Step step) -> !step.isStopped())
+                .thenComparing(step -> order.needs(step.name()).size())
+                .thenComparing(step -> -step.deploy().index()))
+        .forEach(step -> steps.put(step.name(), step));
+    for (Step step : steps.values()) {
+      if (!step.isStopped()) {
+        Map<String, StartCondition> targets = new TreeMap<>();
+        order.needs(step.name()).stream()
+            .filter(dependencies::containsKey)
+            .forEach(target -> targets.put(target, READY));
+        dependencies.put(step.name(), targets);
+      }
+    }
+    check =
+        new PlanCheck(
+            api,
+            steps.values().stream()
+                .filter(Step::needsUpdate)
+                .map(
+                    step ->
+                        new DryRuns.Call(
+                            step.hasUndoPoint() ? DryRuns.UNDO_SERVICE : DryRuns.UPDATE_SERVICE,
+                            subject(step.name()),
+                            Json.MAPPER.valueToTree(step.spec())))
+                .toList());
+  }
+
+  private static String subject(String name) {
+    return "service " + name;
+  }
+
+  /** Why the manager would refuse updates. */
+  List<String> errors() {
+    return check.errors();
+  }
+
+  boolean refuses(Step step) {
+    return check.refuses(subject(step.name()));
+  }
+
+  @Override
+  public boolean isDeploy() {
+    return false;
+  }
+
+  @Override
+  public void printDryRun() {
+    check.warnings().forEach(warning -> session.err().println("WARNING: " + warning));
+    for (Step step : steps.values()) {
+      if (!step.needsUpdate()) {
+        session.out().println(alreadyUndone(step));
+        continue;
+      }
+      check.printUpdate(session.out(), subject(step.name()), step.name(), false);
+      Map<String, StartCondition> targets = dependencies.getOrDefault(step.name(), Map.of());
+      if (!targets.isEmpty()) {
+        session.out().println("  after " + String.join(", ", targets.keySet()));
+      }
+    }
+    session.out().println("Nothing was changed");
+  }
+
+  /** Sends the stopped services, for which there is nothing to wait. */
+  @Override
+  public void prepare() {
+    for (Step step : steps.values()) {
+      if (step.isStopped()) {
+        session.out().println(send(step.name(), ""));
+      }
+    }
+  }
+
+  @Override
+  public Map<String, Map<String, StartCondition>> dependencies() {
+    return dependencies;
+  }
+
+  @Override
+  public boolean replaces(String name) {
+    return check.replacesTasks(subject(name));
+  }
+
+  @Override
+  public String send(String name, String deploy) {
+    Step step = Objects.requireNonNull(steps.get(name));
+    if (!step.needsUpdate()) {
+      return alreadyUndone(step);
+    }
+    if (!step.hasUndoPoint()) {
+      post(step.service(), step.spec(), "previous");
+    } else {
+      if (step.stoppedAtEngine()) {
+        var _ = VersionedChange.make(() -> stop(read(step)));
+      }
+      // The leader refuses this if the service has been edited since the plan was made.
+      var _ = VersionedChange.make(() -> post(read(step), step.spec(), Deploys.ROLLBACK));
+    }
+    return "Rolling back service " + name;
+  }
+
+  /** Without the label, the new spec would start a new container. */
+  private JsonNode stop(Services.Service service) {
+    Map<String, String> labels =
+        new HashMap<>(Objects.requireNonNullElse(service.spec().labels(), Map.of()));
+    labels.put(ComposeLabels.STOPPED, "true");
+    return post(service, service.spec().withLabels(labels), "none");
+  }
+
+  private Services.Service read(Step step) {
+    return api.get(Paths.SERVICES + "/" + step.service().id(), Services.Service.class);
+  }
+
+  private JsonNode post(Services.Service service, Services.ServiceSpec spec, String rollback) {
+    JsonNode response =
+        api.post(
+            "%s/%s/update?version=%d&rollback=%s"
+                .formatted(Paths.SERVICES, service.id(), service.version().index(), rollback),
+            spec,
+            JsonNode.class);
+    response.path("Warnings").forEach(warning -> session.err().println(warning.asText()));
+    return response;
+  }
+
+  private static String alreadyUndone(Step step) {
+    return "Service " + step.name() + " is rolled back already";
+  }
+}

@@ -1,0 +1,106 @@
+package io.meshd.cli.stack;
+
+import io.meshd.api.Deploys;
+import io.meshd.api.Deploys.Since;
+import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
+import io.meshd.api.TaskExits;
+import io.meshd.api.TaskState;
+import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.service.Rollout;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Sorts the services of a deploy into those that a rollback restores, and those that it leaves. */
+final class UndoChoice {
+  private static final List<TaskState> STARTED =
+      List.of(TaskState.STARTING, TaskState.RUNNING, TaskState.COMPLETE, TaskState.FAILED);
+
+  final List<RollbackPlan.Step> steps = new ArrayList<>();
+
+  /** A line for each service that keeps its spec, with the reason. */
+  final List<String> left = new ArrayList<>();
+
+  /** The names of those among them that somebody has edited. */
+  final List<String> edited = new ArrayList<>();
+
+  private final boolean protectsData;
+
+  /** {@code protectsData}: whether a service stays if its new image may have written data. */
+  UndoChoice(boolean protectsData) {
+    this.protectsData = protectsData;
+  }
+
+  /** {@code service}: with its {@link Deploys.Undo}, which the rollout's record lacks. */
+  void add(Services.Service service, Rollout rollout) {
+    String name = service.spec().name();
+    Deploys.Undo undo = undoOf(service);
+    Services.ServiceSpec spec = undo.spec();
+    boolean stopped = ComposeLabels.isStopped(service.spec());
+    if (service.jobStatus() != null || (rollout.runsOnce() && !stopped)) {
+      leave(name, "a rollback would run it again");
+    } else if (undo.since() == Since.EDITED) {
+      edited.add(name);
+      leave(name, "somebody has changed it after that deploy, and a rollback would undo that too");
+    } else if (spec == null) {
+      leave(name, "that deploy has created it");
+    } else if (protectsData && mayHaveChangedData(service.spec(), spec, rollout)) {
+      leave(
+          name,
+          "its new image has run, and may have changed its data. If the old one can read that, run `meshctl service rollback %s`"
+              .formatted(name));
+    } else {
+      boolean atEngine =
+          !stopped
+              && Objects.requireNonNull(service.deploy()).undo() != null
+              && isStoppedByUser(rollout);
+      steps.add(new RollbackPlan.Step(service, spec, undo.since() == Since.UNDONE, atEngine));
+    }
+  }
+
+  void leave(String name, String reason) {
+    left.add("Service %s stays as it is: %s".formatted(name, reason));
+  }
+
+  /** Managers of meshd 0.9 know only whether the previous spec is the one before the deploy. */
+  static Deploys.Undo undoOf(Services.Service service) {
+    Services.Deploy deploy = Objects.requireNonNull(service.deploy());
+    Services.UpdateStatus update = service.updateStatus();
+    Deploys.Undo stored = deploy.undo();
+    if (stored != null) {
+      return stored;
+    }
+    if (deploy.current()) {
+      return new Deploys.Undo(Since.DEPLOYED, false, service.previousSpec());
+    }
+    return update != null && update.rollback()
+        ? new Deploys.Undo(Since.UNDONE, false, service.spec())
+        : new Deploys.Undo(Since.EDITED, false, null);
+  }
+
+  private static boolean isStoppedByUser(Rollout rollout) {
+    Tasks.Task last = rollout.current().isEmpty() ? null : rollout.current().getLast();
+    TaskExits exits = last == null ? null : last.status().exits();
+    return exits != null && exits.staysStopped() && exits.last().is(TaskState.SHUTDOWN);
+  }
+
+  private static boolean mayHaveChangedData(
+      Services.ServiceSpec now, Services.ServiceSpec before, Rollout rollout) {
+    Services.ContainerSpec container = now.taskTemplate().containerSpec();
+    return !Objects.equals(before.taskTemplate().containerSpec().image(), container.image())
+        && Stream.ofNullable(container.mounts())
+            .flatMap(List::stream)
+            .anyMatch(SourceKind::writesData)
+        && rollout.current().stream().anyMatch(UndoChoice::hasRun);
+  }
+
+  private static boolean hasRun(Tasks.Task task) {
+    return STARTED.stream().anyMatch(task::is)
+        || (task.status().hasEnded()
+            && task.status().containerStatus() != null
+            && !task.is(TaskState.REJECTED));
+  }
+}

@@ -1,0 +1,71 @@
+package io.meshd.daemon.rest.service;
+
+import io.meshd.api.Deploys;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.DeployTicket;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.format.Command;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The routes of {@link Deploys}. */
+final class DeployRoutes {
+  private final ClusterAccess cluster;
+  private final AtomicLong issued = new AtomicLong();
+
+  DeployRoutes(ClusterAccess cluster) {
+    this.cluster = cluster;
+  }
+
+  void addTo(Routes routes) {
+    cluster.add(routes, "GET", Deploys.TICKET, this::ticket);
+    cluster.add(routes, "POST", Deploys.BEGIN, this::begin);
+    cluster.add(routes, "POST", Deploys.END, this::end);
+  }
+
+  /**
+   * The clock orders the tickets of different leaders. A ticket also exceeds the stored ones, so
+   * that a clock which was ahead locks nobody out.
+   */
+  private void ticket(Exchange exchange, Proposer proposer) {
+    ClusterState state = proposer.state();
+    String stack = Objects.requireNonNullElse(exchange.query("stack"), "");
+    long least = Math.max(cluster.clock().millis(), DeployTicket.newest(state, stack) + 1);
+    boolean storable = CommandFormat.agreed(state) >= CommandFormat.UNDO_POINTS;
+    exchange.respond(
+        200,
+        new Deploys.Ticket(storable ? issued.updateAndGet(last -> Math.max(last + 1, least)) : 0));
+  }
+
+  private void begin(Exchange exchange, Proposer proposer) {
+    DeployTicket ticket = required(exchange);
+    ClusterAccess.propose(
+        proposer, new Command.BeginDeploy(cluster.now(), ticket.stack(), ticket.number()));
+    exchange.respond(200, null);
+  }
+
+  private void end(Exchange exchange, Proposer proposer) {
+    String stack = required(exchange).stack();
+    String deploy = ServiceRoutes.deploy(exchange, proposer.state());
+    List<String> sent = exchange.json(Deploys.End.class).services();
+    if (deploy == null || sent == null || sent.contains(null)) {
+      throw new ApiException(400, "this call needs a deploy's ID, and the names of its services");
+    }
+    ClusterAccess.propose(proposer, new Command.EndDeploy(cluster.now(), stack, deploy, sent));
+    exchange.respond(200, null);
+  }
+
+  private static DeployTicket required(Exchange exchange) {
+    DeployTicket ticket = DeployTicket.of(exchange);
+    if (ticket == null) {
+      throw new ApiException(400, "this call needs the header " + Deploys.HEADER);
+    }
+    return ticket;
+  }
+}

@@ -1,0 +1,340 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Json;
+import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.RegistryAuth;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A deploy can be undone after somebody has touched its stack, and repeated while it runs. */
+class StackRollbackTest extends ComposeOnSimulation {
+  private static final String WEB = "web: {Script: %s, Mode: {Replicated: {Replicas: %d}}}";
+  private static final String RELEASE =
+      """
+      migrate: {Script: %s, Labels: {io.meshd.wait-for: db}, Mode: {ReplicatedJob: {}}, TaskTemplate: {RestartPolicy: {Condition: none}}}
+      api: {Script: %s, Labels: {io.meshd.wait-for: migrate}}
+      web: {Script: %2$s}
+      db: {Script: %s}
+      """;
+
+  private void givenTwoVersions() {
+    givenStack(WEB.formatted("v1", 1));
+    givenStack(WEB.formatted("v2", 1));
+  }
+
+  /** Leaves a migration of a minute running, with web updated and api held back. */
+  private List<String> givenInterruptedDeploy() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    deploy(RELEASE.formatted("run=60s", "v2", "v1"), "--timeout 10s").assertFails("held back");
+    assertEquals(1, running("s_migrate").size());
+    return running("s_migrate");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "service scale s_web=3, v1 v1 v1",
+    "service update --force s_web, v1",
+    "service rollback s_web, v1"
+  })
+  void rollbackOutlasts(String command, String scripts) {
+    givenTwoVersions();
+    meshctl(command);
+    run("stack rollback s").assertPrints("Stack s is rolled back");
+    assertEquals(scripts, String.join(" ", runningScripts("s_web")));
+    List<String> tasks = running("s_web");
+    run("stack rollback s").assertPrints("s_web is rolled back already");
+    assertEquals(tasks, running("s_web"));
+  }
+
+  @Test
+  void dockersClientMayFillInDefaultsWhenItForcesAnUpdate() throws IOException {
+    givenTwoVersions();
+    JsonNode service = get("/services/s_web?insertDefaults=true");
+    service.withObject("/Spec/TaskTemplate").put("ForceUpdate", 1);
+    String path = "/services/s_web/update?version=" + service.at("/Version/Index");
+    assertEquals(200, call("POST", path, service.path("Spec").toString()).status());
+    pass(30);
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void repeatedDeployThatOnlyTakesBackAScaleIsNoNewRelease() {
+    givenTwoVersions();
+    meshctl("service scale s_web=3");
+    givenStack(WEB.formatted("v2", 1));
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void deployThatChangesOnlyTheCountIsARelease() {
+    givenTwoVersions();
+    givenStack(WEB.formatted("v2", 2));
+    meshctl("stack rollback s");
+    pass(5);
+    assertEquals(List.of("v2"), runningScripts("s_web"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, v1 v1", "0, ''"})
+  void onlyAFilesZeroIsRestored(int ofFile, String scripts) {
+    givenStack(WEB.formatted("v1", ofFile));
+    meshctl("service scale s_web=0");
+    givenStack(WEB.formatted("v2", 1));
+    MeshctlResult result = run("stack rollback s");
+    result.orFail();
+    pass(5);
+    assertEquals(scripts, String.join(" ", runningScripts("s_web")));
+    assertEquals(ofFile == 0, result.err().contains("s_web stays stopped"), result::toString);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--env-add A=b",
+        "--label-add io.meshd.allow-from=none",
+        "--constraint-add node.role==worker"
+      })
+  void otherEditLeavesThatServiceAndFails(String flags) {
+    meshctl("network create -d overlay net");
+    String file = "{a: {Script: %s, TaskTemplate: {Networks: [{Target: net}]}}, b: {Script: %1$s}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl("service update " + flags + " s_a");
+    run("stack rollback --dry-run s").assertFails("would be incomplete", "s_a");
+    assertEquals(List.of("v2"), runningScripts("s_b"));
+    run("stack rollback s").assertFails("is incomplete", "changed after the deploy: s_a");
+    assertEquals(List.of("v2"), runningScripts("s_a"));
+    assertEquals(List.of("v1"), runningScripts("s_b"));
+  }
+
+  @Test
+  void serviceRollbackAfterwardsReturnsToTheBadVersionAsInSwarmAndIsNoticed() {
+    givenTwoVersions();
+    meshctl("stack rollback s");
+    meshctl("service rollback s_web");
+    assertEquals(List.of("v2"), runningScripts("s_web"));
+    run("stack rollback s").assertFails("changed after the deploy: s_web");
+  }
+
+  @Test
+  void dryRunNamesTheChangesAndTheirOrder() {
+    String file =
+        "{app: {TaskTemplate: {ForceUpdate: 0, ContainerSpec: {Image: 'app:%s'}}, Labels: {io.meshd.wait-for: db}}, db: {Script: v%1$s, TaskTemplate: {ForceUpdate: 0}}}";
+    givenStack(file.formatted(1));
+    givenStack(file.formatted(2));
+    assertUnchangedAfter(
+        () ->
+            assertEquals(
+                """
+                Would update service s_db, and replace its tasks
+                  Args
+                Would update service s_app, and replace its tasks
+                  Image: app:2 -> app:1
+                  after s_db
+                Nothing was changed""",
+                meshctl("stack rollback --dry-run s")));
+  }
+
+  @Test
+  void refusedServiceLeavesTheWholeStackUnchanged() {
+    String port = "EndpointSpec: {Ports: [{PublishedPort: 8080, TargetPort: 80}]}";
+    givenStack("{a: {Script: v1, %s}, b: {Script: v1}}".formatted(port));
+    givenStack("{a: {Script: v2}, b: {Script: v2}}");
+    givenService("other", "-p 8080:80", "");
+    run("stack rollback s").assertFails("nothing was changed", "s_a: port '8080'");
+    assertEquals(List.of("v2"), runningScripts("s_b"));
+  }
+
+  @Test
+  void portReturnsToTheServiceThatGaveItUp() {
+    String port = "EndpointSpec: {Ports: [{PublishedPort: 8080, TargetPort: 80}]}";
+    givenStack("{a: {%s}, b: {}}".formatted(port));
+    givenStack("{a: {}, b: {%s}}".formatted(port));
+    meshctl("stack rollback s");
+    assertEquals(1, machine.service("s_a").ports().size());
+  }
+
+  @Test
+  void projectIsRestoredInTheOrderOfDependsOnAlsoThroughAnUnchangedService() {
+    String project =
+        "{db: {command: [%s, start=20s]}, cache: {depends_on: {db: {}}}, app: {command: [%1$s], depends_on: {cache: {}}}}";
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("v2")).orFail();
+    after(15, () -> assertEquals(List.of("v2"), runningScripts("s_app")));
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_app"));
+  }
+
+  @Test
+  void moveRewritesTheConstraintOfTheSpecBeforeTheDeploy() {
+    String file =
+        "db: {Script: %s, TaskTemplate: {Placement: {Constraints: [node.hostname==host2]}, ContainerSpec: {Mounts: [{Type: volume, Source: rows, Target: /d}]}}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl("service update --force s_db");
+    meshctl("service move --no-copy s_db host3");
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_db"));
+    assertEquals("0/0/1", spread("s_db"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"old.example, old.example", "new.example, ''"})
+  void loginSinceTheDeployStaysOnlyForItsOwnRegistry(String registry, String kept)
+      throws IOException {
+    String file = "web: {TaskTemplate: {ContainerSpec: {Image: '%s/web:%d'}}}";
+    givenStack(file.formatted("old.example", 1));
+    givenStack(file.formatted(registry, 2));
+    JsonNode service = get("/services/s_web");
+    byte[] login = Json.bytes(Map.of("username", "u", "password", "p", "serveraddress", registry));
+    var _ =
+        new ApiClient("unix://" + socket)
+            .post(
+                "/services/s_web/update?version=" + service.at("/Version/Index"),
+                Map.of("X-Registry-Auth", Base64.getUrlEncoder().encodeToString(login)),
+                service.path("Spec"),
+                JsonNode.class);
+    meshctl("stack rollback s");
+    RegistryAuth now = machine.service("s_web").registryAuth();
+    assertEquals(kept, now == null ? "" : now.registry());
+  }
+
+  @Test
+  void earlierDeployKeepsNoSpecAndIsNeverUndone() {
+    givenTwoVersions();
+    givenStack(WEB.formatted("v2", 1) + "\nadded: {}");
+    assertNull(machine.service("s_web").specBeforeDeploy());
+    run("stack rollback s").assertPrints("s_added stays as it is", "nothing to roll back");
+    meshctl("service rm s_added");
+    run("stack rollback s").assertFails("deploy the older file");
+    assertEquals(List.of("v2"), runningScripts("s_web"));
+  }
+
+  @Test
+  void retryWaitsForTheRunningMigrationAndIsUndoneWithTheFirstAttempt() {
+    List<String> attempt = givenInterruptedDeploy();
+    after(30, () -> assertEquals(attempt, running("s_migrate")));
+    MeshctlResult retry = deploy(RELEASE.formatted("run=60s", "v2", "v1"));
+    retry.assertPrints("Waiting for the running job s_migrate");
+    retry.assertTookSeconds(45, 70);
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_api"));
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"run=2s, v1", "run=60s, v2"})
+  void changeOfTheJobOrItsDatabaseWaitsWithinTheTimeout(String migration, String db) {
+    List<String> attempt = givenInterruptedDeploy();
+    List<String> database = running("s_db");
+    String file = RELEASE.formatted(migration, "v2", db);
+    deploy(file, "--timeout 20s")
+        .assertFails("meshctl service scale s_migrate=0", "still run: s_migrate");
+    assertEquals(attempt, running("s_migrate"));
+    assertEquals(database, running("s_db"));
+    after(5, () -> meshctl("service scale -d s_migrate=0"));
+    deploy(file).assertPrints("is deployed");
+  }
+
+  @Test
+  void pruneWaitsForTheRunningMigration() {
+    List<String> attempt = givenInterruptedDeploy();
+    deploy("web: {}", "--prune --timeout 20s").assertFails("nothing was changed");
+    assertEquals(attempt, running("s_migrate"));
+    deploy("web: {}", "--prune").assertPrints("Removing service s_migrate");
+  }
+
+  @Test
+  void migrationThatKeepsFailingIsReplaced() {
+    String file =
+        "{migrate: {Script: %s, Mode: {ReplicatedJob: {}}}, api: {Labels: {io.meshd.wait-for: migrate}}}";
+    deploy(file.formatted("run=3s exit=1"), "--timeout 20s").assertFails("held back");
+    deploy(file.formatted("run=1s")).assertPrints("is deployed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void supersededDeploySendsAndUndoesNothing(boolean byRollback) {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    after(
+        10,
+        () -> {
+          if (byRollback) {
+            meshctl("stack rollback s");
+          } else {
+            deploy(RELEASE.formatted("run=30s", "v3", "v1")).orFail();
+          }
+        });
+    MeshctlResult older = deploy(RELEASE.formatted("run=30s", "v2", "v1"), "--rollback-on-failure");
+    older.assertFails("has superseded this one");
+    assertFalse(older.err().contains("rolled back"), older::toString);
+    pass(60);
+    List<String> version = List.of(byRollback ? "v1" : "v3");
+    assertEquals(version, runningScripts("s_api"));
+    assertEquals(version, runningScripts("s_web"));
+  }
+
+  @Test
+  void deployThatStartedFirstLosesEvenIfItWritesLast() throws IOException {
+    givenStack(WEB.formatted("v1", 1));
+    long early = get("/mesh/v1/deploys/ticket?stack=s").path("Number").asLong();
+    givenStack(WEB.formatted("v2", 1));
+    ApiClient slow = new ApiClient("unix://" + socket);
+    slow.addHeader("X-Meshd-Deploy", early + " s");
+    ApiFailure refusal =
+        assertThrows(ApiFailure.class, () -> slow.call("POST", "/mesh/v1/deploys/begin", null));
+    assertEquals(412, refusal.status());
+  }
+
+  @Test
+  void refusedDeployAndDryRunsSupersedeNothing() {
+    givenStack(WEB.formatted("v1", 1));
+    after(2, () -> deploy("web: {Mode: {Global: {}}}").assertFails("nothing was changed"));
+    after(3, () -> deploy(WEB.formatted("v3", 1), "--dry-run").orFail());
+    after(4, () -> meshctl("stack rollback --dry-run s"));
+    deploy(WEB.formatted("v2 start=10s", 1)).assertPrints("is deployed");
+  }
+
+  /** The managers of meshd 0.9 store no spec for a rollback but the previous one. */
+  @Nested
+  class DuringAnUpgrade extends MeshctlOnSimulation {
+    DuringAnUpgrade() {
+      super(1, CommandFormat.DEPLOY_IDS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, 0, v1", "false, true, 1, v2 v2", "true, true, 0, v1 v1"})
+    void deployOfTheOlderFormatIsUndone(boolean upgrade, boolean scale, int code, String scripts) {
+      this.givenStack(WEB.formatted("v1", 1));
+      this.givenStack(WEB.formatted("v2", 1));
+      assertNull(Objects.requireNonNull(this.machine.service("s_web").deploy()).undo());
+      for (int node = 1; upgrade && node <= 3; node++) {
+        this.machine.describe("n" + node, engineLabels(CommandFormat.CURRENT));
+      }
+      if (scale) {
+        this.meshctl("service scale s_web=2");
+      }
+      MeshctlResult result = this.run("stack rollback s");
+      assertEquals(code, result.exitCode(), result::toString);
+      assertEquals(scripts, String.join(" ", this.runningScripts("s_web")));
+    }
+  }
+}
