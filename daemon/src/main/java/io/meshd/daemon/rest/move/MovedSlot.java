@@ -100,6 +100,14 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
     return sources.stream().map(source -> source.nameOn(service, number, node)).toList();
   }
 
+  /** The other slots whose data is on that node. */
+  List<MovedSlot> othersOn(NodeRecord node) {
+    return state.services().values().stream()
+        .flatMap(one -> one.homes().keySet().stream().map(slot -> new MovedSlot(state, one, slot)))
+        .filter(other -> other.homeId().equals(node.id()) && !other.name().equals(name()))
+        .toList();
+  }
+
   boolean has(TaskRecord task) {
     return task.serviceId().equals(service.id()) && task.slot() == number;
   }

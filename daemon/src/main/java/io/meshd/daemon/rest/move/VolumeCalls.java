@@ -1,15 +1,24 @@
 package io.meshd.daemon.rest.move;
 
+import io.meshd.api.Json;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.SlotMove;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The calls between the nodes of a move. {@link VolumeRoutes} serves them. */
 final class VolumeCalls {
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
   private VolumeCalls() {}
 
   /** From the leader to both nodes, before the move begins: their {@link Readiness}. */
@@ -80,6 +89,25 @@ final class VolumeCalls {
       @Nullable Long usedBytes,
       long spareBytes,
       @Nullable String remap) {}
+
+  /** The leader's request for all volumes of a move. */
+  static Request request(ClusterAccess cluster, SlotMove move) {
+    return new Request(move.id(), move.volumes(), cluster.control().state().version(), true);
+  }
+
+  /** Sends that request, and reads a JSON response. */
+  static <T> T ask(
+      ClusterAccess cluster,
+      NodeCall<Request> call,
+      NodeRecord node,
+      SlotMove move,
+      Duration limit,
+      Class<T> type)
+      throws IOException, InterruptedException {
+    try (InputStream answer = call.open(cluster.nodes(), node, request(cluster, move), limit)) {
+      return Json.MAPPER.readValue(answer.readNBytes(MAX_RESPONSE_BYTES), type);
+    }
+  }
 
   private static NodeCall<Request> call(Access callers, String name) {
     return NodeCall.of(callers, name, CommandFormat.HELD_SLOTS).withJson(Request.class);
