@@ -9,8 +9,8 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
-import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.SlotSource;
 import io.meshd.daemon.state.volume.VolumeWriters;
@@ -180,13 +180,9 @@ record VolumeClaim(
     }
 
     private String name(String source, @Nullable ServiceRecord service, long slot, String nodeId) {
-      if (service == null || !source.contains("{{")) {
-        return source;
-      }
-      Containers.Mount mount =
-          new Containers.Mount("volume", source, null, null, null, null, null, null);
-      return String.valueOf(
-          TaskTemplates.fill(mount, service, slot, state.nodes().get(nodeId)).source());
+      return service == null
+          ? source
+          : new OwnSources(service, slot).filled(source, state.nodes().get(nodeId));
     }
 
     private static List<Containers.Mount> volumes(Services.TaskSpec spec) {

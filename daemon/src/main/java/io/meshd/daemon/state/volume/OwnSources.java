@@ -56,7 +56,8 @@ public record OwnSources(ServiceRecord service, long slot) {
     return Files.simplifyPath(path).replaceFirst("/?$", "/");
   }
 
-  private String filled(String source, @Nullable NodeRecord node) {
+  /** A source of the slot as it is on that node, with its templates filled in. */
+  public String filled(String source, @Nullable NodeRecord node) {
     Containers.Mount mount =
         new Containers.Mount(null, source, null, null, null, null, null, null, null);
     return source.contains("{{")
