@@ -171,7 +171,7 @@ class PackageArrowsTest {
                           cluster.orchestrate rest.request state state.format state.machine state.template state.check
                           rest.source state.view state.volume
       rest.source:        cluster.control http state state.format state.machine state.template
-                          tasks.container
+                          state.volume tasks.container
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request rest.volume
                           state state.format state.volume
       rest.system:        cluster.command cluster.control http rest.container rest.network

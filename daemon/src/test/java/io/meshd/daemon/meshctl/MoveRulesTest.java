@@ -215,6 +215,20 @@ class MoveRulesTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void rollbackReturnsToAFormerNodeOnlyIfThatConfirmsTheData() {
+    givenOnHost2("db", ROWS + " --constraint node.hostname==host2");
+    meshctl(
+        "service update --no-resolve-image --mount-add src=other,dst=/rows --constraint-rm node.hostname==host2 --constraint-add node.hostname==host3 db");
+
+    loss = "rows no longer exists there";
+    run("service rollback db").assertFails("db.1 would return to host2, but " + loss);
+    loss = "\\"; // makes the response invalid
+    run("service rollback db").assertFails("cannot confirm that it still has the data");
+
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
   void namesTheRewrittenConstraintOfAJobThatComesAlong() {
     String pin = " --constraint node.hostname==host2";
     givenOnHost2("db", ROWS + pin);

@@ -270,4 +270,24 @@ final class VanishedDataTest {
     awaitRuns("after", 1);
     cluster.sh("n1", "meshctl service rm after");
   }
+
+  @Test
+  void rollbackToAFormerNodeNeedsItsVolume() {
+    create("moved", "former");
+    cluster.sh(
+        "n1",
+        "meshctl service update -d --constraint-rm node.hostname==n2 --constraint-add node.hostname==n1 --mount-add src=later,dst=/data moved");
+    awaitSays("meshctl service inspect -f '{{json .LocalVolumes}}' moved", 0, "later", "n1");
+    removeVolume("former");
+
+    assertSays(
+        cluster.run("n1", "meshctl", "service", "rollback", "-d", "moved"),
+        1,
+        "return to n2, but former no longer exists");
+
+    cluster.sh("n2", "docker volume create former");
+    cluster.sh("n1", "meshctl service rollback -d moved");
+    await().untilAsserted(() -> cluster.sh("n2", "docker ps -qf volume=former | grep ."));
+    cluster.sh("n1", "meshctl service rm moved");
+  }
 }

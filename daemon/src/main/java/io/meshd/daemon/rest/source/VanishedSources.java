@@ -5,6 +5,7 @@ import io.meshd.api.PlainText;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.http.ApiException;
@@ -16,15 +17,21 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.daemon.state.template.TaskTemplates;
+import io.meshd.daemon.state.volume.LocalVolumes;
+import io.meshd.daemon.state.volume.SlotHold;
+import io.meshd.daemon.state.volume.SlotSource;
+import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
 import io.meshd.daemon.tasks.container.SourceContents.Source;
 import io.meshd.daemon.tasks.container.UsedSources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,9 +48,12 @@ import org.slf4j.LoggerFactory;
 public final class VanishedSources {
   private static final Logger LOG = LoggerFactory.getLogger(VanishedSources.class);
 
-  private static final NodeCall<Source> CALL =
+  /** {@code mustExist}: whether a missing source is a loss even if the node has no record of it. */
+  private record Check(@Nullable Source source, boolean mustExist) {}
+
+  private static final NodeCall<Check> CALL =
       NodeCall.of(Routes.Access.MANAGERS, "used-sources/check", CommandFormat.HELD_FILES)
-          .withJson(Source.class);
+          .withJson(Check.class);
 
   /** The time for all responses. */
   private static final Duration LIMIT = Duration.ofSeconds(5);
@@ -51,7 +61,7 @@ public final class VanishedSources {
   private static final int CONCURRENT_REQUESTS = 32;
   private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
-  private record Query(NodeRecord node, Source source) {}
+  private record Query(NodeRecord node, Source source, boolean mustExist) {}
 
   private VanishedSources() {}
 
@@ -59,11 +69,16 @@ public final class VanishedSources {
   public static void addTo(Routes routes, Supplier<ContainerSupervisor> containers) {
     CALL.serve(
         routes,
-        (exchange, source) -> {
-          if (source == null) {
+        (exchange, check) -> {
+          Source source = check == null ? null : check.source;
+          if (check == null || source == null) {
             throw new ApiException(400, "invalid request: expected a source");
           }
-          String loss = containers.get().findLoss(source);
+          String loss =
+              check.mustExist && !containers.get().hasSource(source)
+                  ? "%s no longer exists there: mount its disk, or restore it; to start without that data, create it empty"
+                      .formatted(source.describe())
+                  : containers.get().findLoss(source);
           exchange.respond(200, Map.of("loss", Objects.requireNonNullElse(loss, "")));
         });
   }
@@ -92,6 +107,9 @@ public final class VanishedSources {
     if (updated == null || updated.version() == version) {
       return;
     }
+    for (long slot : LocalVolumes.slotsInUse(state, updated)) {
+      requireFormerData(cluster, state, updated, slot);
+    }
     List<Query> queries =
         state.tasks().values().stream()
             .filter(task -> task.serviceId().equals(service.id()))
@@ -117,13 +135,52 @@ public final class VanishedSources {
   }
 
   /**
+   * Checks the sources of a slot that returns to a former node. That node has forgotten the slot
+   * and would start it empty, so here a node that cannot be asked does block the update.
+   */
+  private static void requireFormerData(
+      ClusterAccess cluster, ClusterState state, ServiceRecord updated, long slot)
+      throws InterruptedException {
+    VolumeHome home = updated.homes().get(slot);
+    for (SlotSource source : SlotSource.of(updated, slot, home)) {
+      if (home == null || !source.isLeftBehind(home) || !UsedSources.covers(source.mount())) {
+        continue;
+      }
+      NodeRecord node =
+          SlotHold.of(
+                  new VolumeWriters(state),
+                  updated,
+                  slot,
+                  home,
+                  List.of(),
+                  Instant.parse(cluster.now()))
+              .requiredNode(state);
+      if (node == null) {
+        continue;
+      }
+      String loss;
+      try {
+        loss = ask(cluster, new Query(node, Source.of(source.on(updated, slot, node)), true));
+      } catch (IOException e) {
+        loss = "that node cannot confirm that it still has the data: " + ErrorText.of(e);
+      }
+      if (!loss.isEmpty()) {
+        throw ClusterAccess.refused(
+            Outcome.Reason.FAILED_PRECONDITION,
+            "service %1$s is unchanged, because %1$s.%2$d would return to %3$s, but %4$s"
+                .formatted(updated.name(), slot, node.hostname(), PlainText.line(loss)));
+      }
+    }
+  }
+
+  /**
    * Why the volume on that node is not the data that a slot has written to it; null if it is.
    *
    * @throws IOException if the node does not respond
    */
   public static @Nullable String lossOf(ClusterAccess cluster, NodeRecord node, String volume)
       throws IOException, InterruptedException {
-    String loss = ask(cluster, new Query(node, new Source(volume, null, null)));
+    String loss = ask(cluster, new Query(node, new Source(volume, null, null), false));
     return loss.isEmpty() ? null : PlainText.line(loss);
   }
 
@@ -139,13 +196,15 @@ public final class VanishedSources {
         .filter(mount -> UsedSources.covers(mount) && !UsedSources.sharesMounts(mount))
         .map(
             mount ->
-                new Query(node, Source.of(TaskTemplates.fill(mount, updated, task.slot(), node))))
+                new Query(
+                    node, Source.of(TaskTemplates.fill(mount, updated, task.slot(), node)), false))
         .toList();
   }
 
   private static String ask(ClusterAccess cluster, Query query)
       throws IOException, InterruptedException {
-    try (InputStream response = CALL.open(cluster.nodes(), query.node, query.source, LIMIT)) {
+    try (InputStream response =
+        CALL.open(cluster.nodes(), query.node, new Check(query.source, query.mustExist), LIMIT)) {
       return Json.MAPPER.readTree(response.readNBytes(MAX_RESPONSE_BYTES)).path("loss").asText();
     }
   }

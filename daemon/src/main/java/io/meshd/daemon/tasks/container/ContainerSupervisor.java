@@ -329,6 +329,11 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     return containers.sources.findLoss(source);
   }
 
+  /** Whether that volume or path exists on this node. Blocks. */
+  public boolean hasSource(SourceContents.Source source) throws IOException {
+    return containers.sources.exists(source);
+  }
+
   /** Records the volumes that a move has copied here as the slot's data. Blocks. */
   public void recordCopies(String serviceId, long slot, List<String> volumes) throws IOException {
     containers.sources.recordCopies(serviceId, slot, volumes);

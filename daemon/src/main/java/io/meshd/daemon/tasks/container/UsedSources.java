@@ -225,6 +225,10 @@ public final class UsedSources {
     return null;
   }
 
+  boolean exists(Source source) throws IOException {
+    return marks.of(source) != null;
+  }
+
   private String describeLoss(Source source, String slot, Mark before, @Nullable Mark now) {
     String noun = source.volume() != null ? "volume" : before.file() ? "file" : "directory";
     boolean missing = now == null || (before.file() && !now.file());
