@@ -5,6 +5,7 @@ import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.harness.Cluster;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -289,5 +290,25 @@ final class VanishedDataTest {
     cluster.sh("n1", "meshctl service rollback -d moved");
     await().untilAsserted(() -> cluster.sh("n2", "docker ps -qf volume=former | grep ."));
     cluster.sh("n1", "meshctl service rm moved");
+  }
+
+  @Test
+  void acceptedVolumeIsProtectedAlthoughItsSlotOnlyReadsIt() {
+    createWith("reader", "src=pages", "sleep 100000");
+    cluster.sh(
+        "n1", "meshctl service update -q --replicas 0 --mount-add src=pages,dst=/data,ro reader");
+
+    // The volume exists at the first move, and is missing at the second.
+    for (String start : List.of("true", "meshctl service scale reader=1")) {
+      cluster.sh(
+          "n1",
+          "meshctl service move -q --no-copy reader n2 && %s && meshctl service scale reader=0"
+              .formatted(start));
+      removeVolume("pages");
+      cluster.sh("n1", "meshctl service scale -d reader=1");
+      awaitSays("meshctl service ps --no-trunc reader", 0, "Rejected", "pages with the data of");
+      cluster.sh("n1", "meshctl service scale reader=0");
+    }
+    cluster.sh("n1", "meshctl service rm reader");
   }
 }

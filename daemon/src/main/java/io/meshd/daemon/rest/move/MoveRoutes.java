@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.move;
 
+import io.meshd.api.Containers;
 import io.meshd.api.Moves;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
@@ -117,14 +118,19 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
 
   /** Lets the slot start with whatever the target has. */
   private SlotMove accept(Proposer proposer, MoveChecks checks) throws InterruptedException {
+    MovedSlot slot = checks.slot();
+    List<Containers.Mount> own =
+        slot.sources().stream()
+            .filter(source -> source.writtenOn() != null)
+            .map(source -> source.on(slot.service(), slot.number(), checks.target()))
+            .toList();
     try {
-      RecordedSources.forget(
-          cluster, checks.target(), checks.slot().service().id(), checks.slot().number());
+      RecordedSources.forget(cluster, checks.target(), slot.service().id(), slot.number(), own);
     } catch (IOException e) {
       throw checks.refusal(ErrorText.of(e));
     }
-    SlotMove move = newMove(checks.slot(), checks.target(), List.of());
-    propose(proposer, checks.slot(), move);
+    SlotMove move = newMove(slot, checks.target(), List.of());
+    propose(proposer, slot, move);
     return move;
   }
 

@@ -340,8 +340,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   }
 
   /** Lets the slot start with whatever this node has in its sources now. Blocks. */
-  public void forgetSources(String serviceId, long slot) throws IOException {
-    containers.sources.forget(serviceId, slot);
+  public void acceptSources(String serviceId, long slot, List<SourceContents.Source> own)
+      throws IOException {
+    containers.sources.accept(serviceId, slot, own);
     all().stream()
         .filter(task -> task.stored().task().serviceId().equals(serviceId))
         .forEach(ContainerTask::recordMountsAgain);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,12 +53,18 @@ public final class UsedSources {
   /**
    * @param sources their digests, the most recently used first
    * @param marks by those digests; null from meshd 0.9
+   * @param accepted the digests of the slot's own sources at its last move without a copy. Its
+   *     tasks may only read these, or share them with further replicas. Null for none
    */
   private record Entry(
-      HeldSlots.Slot slot, List<String> sources, @Nullable Map<String, Mark> marks) {
+      HeldSlots.Slot slot,
+      List<String> sources,
+      @Nullable Map<String, Mark> marks,
+      @Nullable List<String> accepted) {
     Entry {
       Objects.requireNonNull(slot);
       sources = List.copyOf(sources);
+      accepted = accepted == null || accepted.isEmpty() ? null : accepted;
     }
 
     Mark mark(String digest) {
@@ -107,25 +114,42 @@ public final class UsedSources {
     if (writer == null) {
       return false;
     }
+    add(writer.slot(), marksOf(own(task, kinds)));
+    return true;
+  }
+
+  /** The marks of those sources that exist, by their digests. */
+  private Map<String, Mark> marksOf(List<Source> sources) throws IOException {
     Map<String, Mark> found = new LinkedHashMap<>();
-    for (Source source : own(task, kinds)) {
+    for (Source source : sources) {
       Mark mark = marks.of(source);
       if (mark != null) {
         found.put(digest(source), mark);
       }
     }
-    add(writer.slot(), found);
-    return true;
+    return found;
   }
 
-  /** The sources to which the task writes its slot's own data. */
-  private List<Source> own(DesiredTask task, List<String> kinds) {
+  /** The task's sources that have its slot's own data. */
+  private List<Source> own(DesiredTask task, List<String> kinds) throws IOException {
     HeldSlots.Writer writer = slots.writer(task.id());
-    return (writer == null ? Stream.<Integer>empty() : writer.mounts().stream())
-        .filter(index -> index < kinds.size() && !SourceKind.NO_DATA.matches(kinds.get(index)))
-        .map(mounts(task)::get)
-        .filter(UsedSources::covers)
-        .map(Source::of)
+    if (writer == null) {
+      return List.of();
+    }
+    List<String> accepted = accepted(writer.slot());
+    List<Containers.Mount> mounts = mounts(task);
+    return IntStream.range(0, Math.min(mounts.size(), kinds.size()))
+        .filter(i -> !SourceKind.NO_DATA.matches(kinds.get(i)) && covers(mounts.get(i)))
+        .filter(
+            i -> writer.mounts().contains(i) || accepted.contains(digest(Source.of(mounts.get(i)))))
+        .mapToObj(i -> Source.of(mounts.get(i)))
+        .toList();
+  }
+
+  private List<String> accepted(HeldSlots.Slot slot) throws IOException {
+    return read().stream()
+        .filter(entry -> entry.isOf(slot) && slots.nameIfHere(entry.slot) != null)
+        .flatMap(entry -> Stream.ofNullable(entry.accepted).flatMap(List::stream))
         .toList();
   }
 
@@ -149,7 +173,7 @@ public final class UsedSources {
     List<String> kept = all.keySet().stream().limit(found.size() + EARLIER_SOURCES).toList();
     all.keySet().retainAll(kept);
     if (!kept.isEmpty()) {
-      put(new Entry(slot, kept, all));
+      put(new Entry(slot, kept, all, accepted(slot)));
     }
   }
 
@@ -160,12 +184,21 @@ public final class UsedSources {
     add(new HeldSlots.Slot(serviceId, slot, Instant.now().toString()), found);
   }
 
-  /** Lets the slot start with whatever this node has in its sources now. */
-  synchronized void forget(String serviceId, long slot) throws IOException {
-    put(new Entry(new HeldSlots.Slot(serviceId, slot, Instant.now().toString()), List.of(), null));
+  /**
+   * Lets the slot start with whatever this node has in its sources now. Its {@code own} ones are
+   * protected from now on, or, if they are missing, once a task has created them.
+   */
+  void accept(String serviceId, long slot, List<Source> own) throws IOException {
+    Map<String, Mark> found = marksOf(own);
+    put(
+        new Entry(
+            new HeldSlots.Slot(serviceId, slot, Instant.now().toString()),
+            List.copyOf(found.keySet()),
+            found,
+            own.stream().map(UsedSources::digest).toList()));
   }
 
-  private void put(Entry entry) throws IOException {
+  private synchronized void put(Entry entry) throws IOException {
     List<Entry> after = new ArrayList<>(current());
     after.removeIf(old -> old.isOf(entry.slot));
     after.add(entry);
