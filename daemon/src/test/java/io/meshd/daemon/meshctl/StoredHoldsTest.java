@@ -135,6 +135,25 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     assertTrue(error("db").contains("/second stayed on host3"), error("db"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"src=rows", "type=bind,src=/rows"})
+  void serviceThatIsCreatedAgainReturnsToTheDataOfItsOnlyReplica(String source) {
+    String mount = "--mount dst=/rows," + source;
+    givenService("db", mount + " --replicas 0", "");
+    // As after an import from a Swarm that has scaled the first replica away.
+    Map<Long, VolumeHome> homes = Map.of(2L, VolumeHome.on("n2", "host2"));
+    machine.done(new Command.SetVolumeHomes(simulation.at(), machine.service("db").id(), homes));
+    change("--replicas 1");
+    assertTrue(meshctl("service ps db").contains("db.2"));
+    meshctl("service rm db");
+    // A second node with that volume leaves the choice to the record of the name.
+    givenService("other", mount + " --constraint node.hostname==host3", "");
+
+    givenService("db", mount, "");
+
+    assertEquals(HOME, spread("db"));
+  }
+
   @Test
   void waitingTaskKeepsItsHoldUntilTheUpdateReachesIt() {
     givenOnHost2("db", VOLUME, "");

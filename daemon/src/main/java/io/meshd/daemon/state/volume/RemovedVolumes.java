@@ -209,7 +209,8 @@ public final class RemovedVolumes {
                           String name =
                               String.valueOf(
                                   TaskTemplates.fill(mount, service, slot, node).source());
-                          bySlot.put(slotKey(service, slot, mount), home);
+                          bySlot.put(
+                              slotKey(service, successor(service, slot, mount), mount), home);
                           if (byVolumeToo && isWrittenVolume(mount, home)) {
                             byVolume.put(volumeKey(name), home);
                             revived.put(goneKey(name), home.nodeId());
@@ -243,6 +244,21 @@ public final class RemovedVolumes {
       }
     }
     return changed;
+  }
+
+  /**
+   * The slot of a new service that returns to this slot's data in the mount. A single replica may
+   * have any number, but a new one has the first, so the source's owner trades places with that.
+   */
+  private static long successor(ServiceRecord service, long slot, Containers.Mount mount) {
+    long first = LocalVolumes.firstSlot(service);
+    long owner =
+        service.homes().entrySet().stream()
+            .filter(home -> !SlotSource.hasSlotInName(mount) && isRecorded(mount, home.getValue()))
+            .mapToLong(Map.Entry::getKey)
+            .min()
+            .orElse(first);
+    return slot == owner ? first : slot == first ? owner : slot;
   }
 
   /** Where the slot has the data of each mount, also of those that only earlier specs had. */
