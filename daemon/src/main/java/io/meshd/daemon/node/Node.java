@@ -12,6 +12,7 @@ import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.NodeContext;
 import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.rest.RestApi;
+import io.meshd.daemon.rest.move.AbandonedMoves;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
@@ -219,6 +220,7 @@ public final class Node implements AutoCloseable {
               tasks.neededImages(),
               choices));
       tasks.start();
+      opened.add(new AbandonedMoves(api.cluster()).loop()).start();
     } catch (IOException | InterruptedException | RuntimeException e) {
       active = null;
       opened.close();

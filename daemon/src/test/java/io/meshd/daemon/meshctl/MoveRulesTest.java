@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.VersionFloor;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.rest.move.AbandonedMoves;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SlotMove;
@@ -14,6 +16,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -172,6 +176,26 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("--no-copy db host3", "its move to host3 is unfinished");
     meshctl("service move db host3");
     assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void leaderCancelsAMoveWhoseCopyNobodyAsksFor() throws IOException, InterruptedException {
+    givenUnfinishedMove();
+    pass(60);
+    assertTrue(findings().contains("`meshctl service move --cancel db.1`"), findings());
+    InstantSource time = simulation::now;
+    AbandonedMoves moves =
+        new AbandonedMoves(
+            new ClusterAccess(leader, _ -> {}, this::fromNode, time.withZone(ZoneOffset.UTC)));
+
+    for (int passes = 0; passes < 4; passes++) {
+      assertEquals("0/0/0", spread("db"));
+      moves.pass();
+      pass(10);
+    }
+
+    assertEquals("0/1/0", spread("db"));
+    assertTrue(discarded);
   }
 
   @Test

@@ -61,7 +61,7 @@ class DatabaseMoveTest {
     }
   }
 
-  /** Interrupts a move. Only a lost leader leaves it unfinished. */
+  /** Interrupts a move, and waits until the database runs on its old node again. */
   private static void interrupt(MovedVolumes moves, String victim, String from, String to)
       throws InterruptedException {
     Process command = moves.startMove("db", "rows", from, to);
@@ -74,11 +74,7 @@ class DatabaseMoveTest {
       moves.cluster().start(node);
       List.of("n1", "n2", "n3").forEach(moves::awaitReady);
     }
-    if (victim.equals("leader")) {
-      assertEquals("", moves.nodeOf("db"));
-    } else {
-      moves.awaitUndone("db", from, to);
-    }
+    moves.awaitUndone("db", from, to);
     moves.in(from, "rows", "rm zz");
   }
 

@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest.move;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import io.meshd.api.Moves;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
@@ -35,6 +37,13 @@ record MoveEnding(ClusterAccess cluster) {
 
   private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(8);
 
+  /** The IDs of the moves that calls in this process are copying. */
+  private static final Multiset<String> COPYING = ConcurrentHashMultiset.create();
+
+  static boolean isCopying(SlotMove move) {
+    return COPYING.contains(move.id());
+  }
+
   /** Responds with {@link Moves.Report}s. The copy fails if the client disconnects. */
   void finish(Exchange exchange, Proposer proposer) throws IOException, InterruptedException {
     MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
@@ -42,6 +51,16 @@ record MoveEnding(ClusterAccess cluster) {
     if (!move.id().equals(exchange.query("move"))) {
       throw new ApiException(409, slot.name() + " has another move now");
     }
+    COPYING.add(move.id());
+    try {
+      finish(exchange, proposer, slot, move);
+    } finally {
+      COPYING.remove(move.id());
+    }
+  }
+
+  private void finish(Exchange exchange, Proposer proposer, MovedSlot slot, SlotMove move)
+      throws IOException, InterruptedException {
     NodeRecord target = checkStopped(slot, move, slot);
     try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {
       Moves.Report last;
@@ -149,7 +168,7 @@ record MoveEnding(ClusterAccess cluster) {
    * Cancels a move, and returns a warning if copies remain. It discards them only when no other
    * call can finish the move any more, and while the source has the originals.
    */
-  private @Nullable String undo(Proposer proposer, MovedSlot slot, SlotMove move)
+  @Nullable String undo(Proposer proposer, MovedSlot slot, SlotMove move)
       throws InterruptedException {
     end(proposer, slot, move, true);
     NodeRecord source = proposer.state().nodes().get(move.from());

@@ -22,7 +22,8 @@ import java.util.List;
 /**
  * The leader's part of a move. A client begins it, waits until the task has ended, and then has
  * {@link MoveEnding} copy the volumes. Only the state remembers a move, so each call can be
- * repeated on any later leader.
+ * repeated on any later leader. {@link AbandonedMoves} cancels a move whose client has gone in
+ * between.
  */
 public record MoveRoutes(ClusterAccess cluster, Ids ids) {
   public void addTo(Routes routes) {
