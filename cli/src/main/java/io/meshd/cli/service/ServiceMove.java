@@ -8,6 +8,7 @@ import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.SignalHandler;
+import io.meshd.cli.command.Terminals;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
@@ -77,9 +78,28 @@ public final class ServiceMove extends CliCommand {
     if (cancel) {
       cancel(progress);
     } else {
+      if (all) {
+        confirmOthers();
+      }
       move(progress);
     }
     return 0;
+  }
+
+  /** Slots can share sources in a chain, so a user may not expect all that {@code --all} takes. */
+  private void confirmOthers() {
+    String[] others = api().post(path(argument(0), "sharing-slots"), null, String[].class);
+    if (others.length == 0) {
+      return;
+    }
+    String warning =
+        "WARNING: these slots share a source with %s or with each other, and will also start with whatever %s has: %s"
+            .formatted(argument(0), argument(1), PlainText.line(String.join(", ", others)));
+    if (!session().terminal() || !Terminals.isTerminal(0)) {
+      session().err().println(warning);
+    } else if (!isConfirmed(warning)) {
+      throw new Failure("nothing was moved");
+    }
   }
 
   private void cancel(Progress progress) {

@@ -384,6 +384,8 @@ class StoredHoldsTest extends MeshctlOnSimulation {
     run("service move --no-copy sidecar host1").assertPrints("were not moved: other.1");
     assertTrue(error("other").contains("waiting for node host2"), error("other"));
 
+    // The names come before the checks, and so before anything moves.
+    run("service move --no-copy --all db host2").assertFails("exporter.1, cleaner.1", "not ready");
     run("service move --no-copy --all db host3").assertPrints("exporter.1, cleaner.1");
     for (String service : List.of("db", "exporter", "cleaner")) {
       assertTrue(spread(service).endsWith("/1"), service);

@@ -31,6 +31,12 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     cluster.add(routes, "POST", Paths.SLOT + "move", this::begin);
     cluster.add(routes, "POST", Paths.SLOT + "finish-move", ending::finish);
     cluster.add(routes, "POST", Paths.SLOT + "cancel-move", ending::cancel);
+    cluster.add(routes, "POST", Paths.SLOT + "sharing-slots", MoveRoutes::listSharing);
+  }
+
+  private static void listSharing(Exchange exchange, Proposer proposer) {
+    MovedSlot slot = MovedSlot.find(proposer.state(), exchange.param("id"));
+    exchange.respond(200, new SharingSlots(slot).find().stream().map(MovedSlot::name).toList());
   }
 
   private void begin(Exchange exchange, Proposer proposer) throws InterruptedException {
@@ -90,7 +96,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       Exchange exchange, Proposer proposer, MoveChecks checks, boolean all)
       throws InterruptedException {
     NodeRecord target = checks.target();
-    SharingSlots sharing = new SharingSlots(checks.slot(), target);
+    SharingSlots sharing = new SharingSlots(checks.slot());
     List<MovedSlot> sharers = sharing.find();
     List<MoveChecks> moving = new ArrayList<>(List.of(checks));
     for (MovedSlot other : all ? sharers : List.<MovedSlot>of()) {
@@ -107,7 +113,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       notes.addAll(one.rewrittenConstraints());
     }
     if (!sharers.isEmpty()) {
-      notes.add(sharing.describe(sharers, all));
+      notes.add(sharing.describe(sharers, target, all));
     }
     requireClient(exchange, checks);
     List<Moves.Move> others = new ArrayList<>();

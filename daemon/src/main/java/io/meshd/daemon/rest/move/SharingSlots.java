@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Finds the other slots that a move without a copy concerns, because they share a source. */
-record SharingSlots(MovedSlot slot, NodeRecord target) {
+record SharingSlots(MovedSlot slot) {
 
   /** The slots on the same node that share data with this one, or with one of those. */
   List<MovedSlot> find() {
@@ -54,7 +54,7 @@ record SharingSlots(MovedSlot slot, NodeRecord target) {
   }
 
   /** Tells the user what becomes of those slots. */
-  String describe(List<MovedSlot> sharers, boolean taken) {
+  String describe(List<MovedSlot> sharers, NodeRecord target, boolean taken) {
     String names = sharers.stream().map(MovedSlot::name).collect(Collectors.joining(", "));
     return taken
         ? "Also moved to %s, because they share a source with it: %s"
