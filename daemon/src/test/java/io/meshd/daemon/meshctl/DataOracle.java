@@ -30,11 +30,21 @@ final class DataOracle {
 
   private record Choice(Data data, String host) {}
 
+  /** The copy that a service of that name has last written to. */
+  private record Copy(Data data, String service, String host) {}
+
   private final ModelDisks disks;
   private final Consumer<String> log;
   private final Map<Data, Write> last = new HashMap<>();
   private final Set<Choice> choices = new HashSet<>();
   private final Set<String> started = new HashSet<>();
+
+  /**
+   * The copies of removed services that no successor has used. The same commands run two unrelated
+   * services with one volume name on two nodes, so each name may return to its own copy, even if a
+   * person has made the successor's from it by hand.
+   */
+  private final Set<Copy> unfollowed = new HashSet<>();
 
   /** The tasks whose node has told the managers that their source is a file. */
   final Set<String> withReportedFile = new HashSet<>();
@@ -111,7 +121,15 @@ final class DataOracle {
   /** Must see every state. Each task of a service writes as soon as it runs; a job only reads. */
   void observe(ClusterState state) {
     for (ServiceRecord service : state.services().values()) {
-      last.entrySet().removeIf(entry -> isFreed(service, entry.getKey(), entry.getValue()));
+      for (Data data : List.copyOf(last.keySet())) {
+        Write write = last.get(data);
+        if (write != null && isFreed(service, data, write)) {
+          last.remove(data);
+          if (!write.service.equals(service.name())) {
+            unfollowed.add(new Copy(data, write.service, write.host));
+          }
+        }
+      }
     }
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service = state.services().get(task.serviceId());
@@ -186,7 +204,8 @@ final class DataOracle {
           && (job ? isInUse(state, data) : own)
           && (isWritable(mount) || !kind.equals(DiskKind.FILE))
           && !disks.contains(data.source, host, before.number)
-          && !choices.contains(new Choice(data, host))) {
+          && !choices.contains(new Choice(data, host))
+          && !unfollowed.contains(new Copy(data, service.name(), host))) {
         violations.add(
             "%s starts on %s without what slot %d wrote to %s on %s"
                 .formatted(slot, host, before.slot, data.source, before.host));
@@ -198,6 +217,10 @@ final class DataOracle {
         last.put(
             data, new Write(disks.write(data.source, host), service.name(), task.slot(), host));
         choices.removeIf(choice -> choice.data.equals(data));
+        unfollowed.removeIf(
+            copy ->
+                copy.data.equals(data)
+                    && (copy.host.equals(host) || copy.service.equals(service.name())));
       }
     }
   }

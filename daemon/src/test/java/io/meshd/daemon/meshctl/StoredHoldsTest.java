@@ -403,6 +403,23 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void servicesWithOneVolumeNameOnTwoNodesEachReturnToTheirOwn() {
+    givenOnHost2("db", VOLUME, "");
+    meshctl("service rm db");
+    givenService("other", VOLUME + " --constraint node.hostname==host3", "");
+    meshctl("service rm other");
+
+    givenService("db", VOLUME, "");
+    assertEquals(HOME, spread("db"));
+
+    // To prefer a successor's copy, a person removes the older one.
+    meshctl("service rm db");
+    machine.done(new Command.ForgetVolumes(simulation.at(), "n2", List.of("rows")));
+    givenService("db", VOLUME, "");
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
   void removedVolumeEndsTheRecordOfARemovedService() {
     givenOnHost2("db", VOLUME, "");
     meshctl("service rm db");
