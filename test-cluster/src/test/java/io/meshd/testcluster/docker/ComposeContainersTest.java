@@ -156,6 +156,26 @@ class ComposeContainersTest {
 
   @Test
   @Order(4)
+  void stoppedStackKeepsItsContainersThroughADrainAndAReboot() {
+    project.sh("meshctl stack stop shop");
+    assertEquals("", project.sh("docker ps -q"));
+    project.sh("docker start plain");
+    await().untilAsserted(() -> assertEquals("", project.sh("docker ps -q")));
+    awaitSays("meshctl doctor", 0, "stack shop has stopped services");
+
+    project.sh("meshctl node drain --force n1");
+    cluster.cutPower("n1");
+    cluster.start("n1");
+    awaitSays("meshctl node update --availability active n1", 0);
+    project.sh("meshctl stack start shop plain");
+    assertEquals("plain", project.sh("docker ps --format {{.Names}}"));
+    project.sh("meshctl stack start --detach shop");
+    awaitNextRun();
+    awaitOneShotRuns(5);
+  }
+
+  @Test
+  @Order(5)
   @LongTier
   void restartOfDockerdStartsWhatRanAndNothingElse() {
     project.sh("docker stop plain");
@@ -169,7 +189,7 @@ class ComposeContainersTest {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   @LongTier
   void exitsWhileMeshdIsStoppedKeepTheirCause() {
     cluster.stop("n1");
@@ -194,7 +214,7 @@ class ComposeContainersTest {
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   @LongTier
   void shutdownOfTheMachineCountsAsNoStop() {
     project.sh("meshd --stop-tasks");
@@ -207,7 +227,7 @@ class ComposeContainersTest {
   }
 
   @Test
-  @Order(7)
+  @Order(8)
   @LongTier
   void exitBesideAStoppedEngineWithLiveRestoreFollowsThePolicy() {
     project.sh(
@@ -222,18 +242,21 @@ class ComposeContainersTest {
   }
 
   @Test
-  @Order(8)
-  void removedContainerComesBackOnlyWithADeploy() {
+  @Order(9)
+  void removedContainerComesBackOnlyWithAStartOrADeploy() {
     project.sh("docker rm -f web once");
     awaitSays("meshctl doctor", 1, "No such container: shop_web");
     assertEquals("1", project.sh("meshctl service ps -q shop_web | wc -l"));
+    awaitSays("meshctl service ps --no-trunc shop_once", 0, "No such container");
+    project.sh("meshctl stack start --detach shop once");
+    awaitOneShotRuns(1);
     project.deploy("n1", "-d").orFail();
     awaitSays("docker exec web cat /run/secrets/word", 0, SECRET);
-    awaitOneShotRuns(1);
+    awaitOneShotRuns(2);
   }
 
   @Test
-  @Order(9)
+  @Order(10)
   void crashLoopIsReportedAndItsStackCanBeRemoved() {
     project.write(
         "loop.yaml", "services: {app: {image: busybox, restart: always, command: 'false'}}");
@@ -243,12 +266,14 @@ class ComposeContainersTest {
         "non-zero exit (1)");
     awaitSays("meshctl doctor", 1, "service loop_app: tasks keep failing");
     assertEquals("1", project.sh("docker ps -aqf name=loop_app | wc -l"));
+    project.sh("meshctl stack stop loop");
+    assertSays(project.run("n1", "meshctl service ps loop_app"), 0, "Shutdown");
     project.sh("meshctl stack rm loop");
     await().untilAsserted(() -> assertEquals("", project.sh("docker ps -aqf name=loop_app")));
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void serverBindsToItsNameAndAClientThatResolvedItOnceReachesEveryContainer() {
     String file =
         """

@@ -42,7 +42,8 @@ import org.junit.jupiter.api.Test;
 @Tag("newest-clients")
 class ComposeOracleTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
-  private static final long SEED = Long.getLong("meshd.seed", 595);
+  private static final String PROFILE = "--profile tools";
+  private static final long SEED = Long.getLong("meshd.seed", 28584);
   private static final int STEPS =
       Integer.getInteger("meshd.steps", LONG ? 2 * Step.values().length : 6);
 
@@ -52,6 +53,10 @@ class ComposeOracleTest {
     ANONYMOUS_VOLUMES(
         "The service keeps its anonymous volumes", "lost", "kept", "/data", "/anonymous"),
     NEW_CONTAINER("scaling up replace the container", "kept", "lost", "/layer"),
+    /** So no step gives another command to a service in {@link #stoppedByMeshctl}. */
+    ONLY_START_STARTS("stays stopped until `stack start` or a deploy"),
+    /** So Compose gets the profile once its container exists, and no service has a job. */
+    ALL_PROFILES("include the deployed services of all profiles"),
     /** See {@link #afterStartOfEngine}. */
     STAYS_STOPPED("A stopped container stays stopped"),
     /** So the step after a crash waits for the restart. */
@@ -106,9 +111,14 @@ class ComposeOracleTest {
     DOCKER_RESTART,
     UP,
     UP_ONE,
+    UP_WITH_PROFILE,
+    STOP,
+    STOP_ONE,
+    START,
+    START_ONE,
     RUN,
     RESTART,
-    STOP_AND_START,
+    SCALE_TO_0_AND_BACK,
     EDIT,
     BUILD,
     TAG,
@@ -127,7 +137,11 @@ class ComposeOracleTest {
   private final Random random = new Random(SEED);
   private final List<String> taken = new ArrayList<>();
   private final Set<String> stopped = new TreeSet<>();
+  private final Set<String> stoppedByMeshctl = new TreeSet<>();
   private final List<Integer> builds = new ArrayList<>();
+
+  /** The state of the container of the service that has a profile; empty without one. */
+  private String tool = "";
 
   @AfterAll
   void down() {
@@ -173,6 +187,7 @@ class ComposeOracleTest {
         assertEquals("own", seen.get(service + " name"));
       }
     }
+    assertEquals(tool, seen.get("tool state"));
     if (!stopped.contains("app")) {
       assertEquals("app", seen.get("port"));
     }
@@ -206,10 +221,43 @@ class ComposeOracleTest {
   }
 
   /** It does not wait, because a deploy watches a service for minutes after a crash. */
-  private void up(String service) {
-    compose.compose("up -d " + service).orFail();
-    meshd.directory().sh("meshctl stack deploy --compose --detach shop " + service);
-    stopped.removeAll(service.isEmpty() ? SERVICES : List.of(service));
+  private void up(String flags, String service) {
+    compose.compose(flags + " up -d " + service).orFail();
+    meshd
+        .directory()
+        .sh("meshctl stack deploy --compose --detach %s shop %s".formatted(flags, service));
+    noteStart(service);
+  }
+
+  /** An empty name stands for all services. */
+  private static List<String> named(String service) {
+    return service.isEmpty() ? SERVICES : List.of(service);
+  }
+
+  private void noteStart(String service) {
+    stopped.removeAll(named(service));
+    stoppedByMeshctl.removeAll(named(service));
+  }
+
+  private String profile() {
+    return tool.isEmpty() ? "" : PROFILE;
+  }
+
+  private void stop(String service) {
+    compose.compose(profile() + " stop " + service).orFail();
+    meshd.directory().sh("meshctl stack stop shop " + service);
+    stopped.addAll(named(service));
+    stoppedByMeshctl.addAll(named(service));
+    tool = service.isEmpty() && !tool.isEmpty() ? "exited" : tool;
+    // The containers have stopped when the command returns.
+    named(service).forEach(one -> assertEquals("exited", meshd.state(one)));
+  }
+
+  private void start(String service) {
+    compose.compose(profile() + " start " + service).orFail();
+    meshd.directory().sh("meshctl stack start --detach shop " + service);
+    noteStart(service);
+    tool = service.isEmpty() && !tool.isEmpty() ? "running" : tool;
   }
 
   private void compareRuns(String service) {
@@ -225,7 +273,8 @@ class ComposeOracleTest {
   }
 
   private void removeBoth(boolean withVolumes) {
-    compose.compose(withVolumes ? "down --volumes" : "down").orFail();
+    compose.compose(profile() + (withVolumes ? " down --volumes" : " down")).orFail();
+    tool = "";
     meshd.directory().sh("meshctl stack rm shop");
     String left = "docker ps -aqf name=shop; meshctl network ls -qf name=shop";
     await().until(() -> meshd.directory().sh(left), ""::equals);
@@ -245,14 +294,17 @@ class ComposeOracleTest {
 
   private void take(Step step) {
     List<String> running = SERVICES.stream().filter(one -> !stopped.contains(one)).toList();
+    List<String> startable =
+        SERVICES.stream().filter(one -> !stoppedByMeshctl.contains(one)).toList();
     List<String> candidates =
         switch (step) {
           case CRASH, DOCKER_STOP, DOCKER_KILL -> running;
-          case DOCKER_START -> List.copyOf(stopped);
+          case DOCKER_START -> startable.stream().filter(stopped::contains).toList();
+          case DOCKER_RESTART, RESTART, SCALE_TO_0_AND_BACK -> startable;
           default -> SERVICES;
         };
     if (candidates.isEmpty()) {
-      take(step == Step.DOCKER_START ? Step.DOCKER_STOP : Step.DOCKER_START);
+      take(running.isEmpty() ? Step.START : Step.DOCKER_STOP);
       take(step);
       return;
     }
@@ -273,7 +325,7 @@ class ComposeOracleTest {
         },
         expected -> {
           switch (step) {
-            case RESTART, STOP_AND_START -> Difference.NEW_CONTAINER.apply(service, expected);
+            case RESTART, SCALE_TO_0_AND_BACK -> Difference.NEW_CONTAINER.apply(service, expected);
             case DOWN_AND_UP -> Difference.ANONYMOUS_VOLUMES.apply("db", expected);
             default -> {}
           }
@@ -297,15 +349,23 @@ class ComposeOracleTest {
             project -> project.docker(step == Step.DOCKER_START ? "start" : "restart", service));
         stopped.remove(service);
       }
-      case UP -> up("");
-      case UP_ONE -> up(service);
+      case UP -> up("", "");
+      case UP_ONE -> up("", service);
+      case UP_WITH_PROFILE -> {
+        up(PROFILE, "");
+        tool = "running";
+      }
+      case STOP -> stop("");
+      case STOP_ONE -> stop(service);
+      case START -> start("");
+      case START_ONE -> start(service);
       case RUN -> compareRuns(service);
       case RESTART -> {
         compose.compose("restart " + service).orFail();
         meshd.directory().sh("meshctl service update --detach --force shop_" + service);
         stopped.remove(service);
       }
-      case STOP_AND_START -> {
+      case SCALE_TO_0_AND_BACK -> {
         compose.compose("stop " + service).orFail();
         compose.compose("start " + service).orFail();
         meshd.directory().sh("meshctl service scale shop_%s=0".formatted(service));
@@ -322,7 +382,7 @@ class ComposeOracleTest {
       case PRUNE -> meshd.directory().sh("docker image prune -f; docker volume prune -f");
       case DOWN_AND_UP, DOWN_WITH_VOLUMES_AND_UP -> {
         removeBoth(step == Step.DOWN_WITH_VOLUMES_AND_UP);
-        up("");
+        up("", "");
       }
       case RESTART_OF_DOCKERD -> {
         cluster.script("stop", "--docker", "n1").orFail();
@@ -421,6 +481,12 @@ class ComposeOracleTest {
 
   @Test
   @Order(6)
+  void stopAndStartWithAProfile() {
+    List.of(Step.UP_WITH_PROFILE, Step.STOP, Step.START_ONE, Step.START).forEach(this::take);
+  }
+
+  @Test
+  @Order(7)
   @LongTier
   void randomStepsInContainerdsStore() {
     removeBoth(true);
@@ -434,7 +500,7 @@ class ComposeOracleTest {
     meshd.directory().sh("docker load -i busybox.tar; docker tag busybox " + APP_IMAGE);
     builds.clear();
     build();
-    await().untilAsserted(() -> up(""));
+    await().untilAsserted(() -> up("", ""));
     compare(seen -> assertEquals("healthy", seen.get("db health")), _ -> {});
     takeRandomSteps();
   }

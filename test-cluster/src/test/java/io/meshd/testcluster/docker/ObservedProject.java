@@ -11,7 +11,8 @@ import java.util.TreeSet;
 /**
  * A Compose project on n1 whose containers tell what they see, and what has changed since {@link
  * #mark}. Its database has data in every kind of place, and is unhealthy until its first import has
- * finished. Its application mounts nothing, and is healthy once it reaches the database.
+ * finished. Its application mounts nothing, and is healthy once it reaches the database. Of its
+ * tool, which has a profile, only the state is observed.
  */
 final class ObservedProject {
   static final List<String> SERVICES = List.of("db", "app");
@@ -52,6 +53,13 @@ final class ObservedProject {
           environment: {ROLE: app, SETTING: "${SETTING}"}
           ports: ["${PORT}:80"]
           healthcheck: {test: "wget -qO- http://db/", interval: 1s, timeout: 3s, retries: 1000}
+        tool:
+          profiles: [tools]
+          image: busybox
+          init: true
+          container_name: ${NAME}-tool
+          restart: unless-stopped
+          command: sleep 100000
       volumes: {named: {}}
       """;
 
@@ -135,7 +143,9 @@ final class ObservedProject {
   private String container(String service) {
     return service.equals("db")
         ? name + "-database"
-        : cluster.engine("n1", "ps", "-lqf", "label=app-of=" + name).orFail().strip();
+        : service.equals("tool")
+            ? name + "-tool"
+            : cluster.engine("n1", "ps", "-lqf", "label=app-of=" + name).orFail().strip();
   }
 
   /**
@@ -152,10 +162,19 @@ final class ObservedProject {
     }
   }
 
+  /** The state of the service's container at the Engine; empty if it has none. */
+  String state(String service) {
+    return cluster
+        .engine("n1", "inspect", "-f", "{{.State.Status}}", container(service))
+        .out()
+        .strip();
+  }
+
   /** Fails while a service has no container on n1. */
   Map<String, String> observe() {
     Map<String, String> facts = new TreeMap<>();
     running.clear();
+    facts.put("tool state", state("tool"));
     for (String service : SERVICES) {
       String container = container(service);
       String[] state =
