@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and ten kills under a thousand connections.
  */
 @SharesCluster
+@Isolated("beside other clusters, a daemon can take so long to start that its node counts as down")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DaemonReplacementTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *   <li>{@code -Dmeshd.matrix.release=VERSION} tests a released version.
  * </ul>
  */
+@Isolated("beside other clusters, starved nodes show faults that their cell does not have")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FailureMatrixTest {
   private static final String SELECTED =
