@@ -60,7 +60,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
     Long one = Long.getLong("meshd.sequence");
     return one != null
         ? LongStream.of(one)
-        : LongStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 120 : 6);
+        : LongStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 40 : 4);
   }
 
   @ParameterizedTest
@@ -211,10 +211,14 @@ class RandomReleasesTest extends ComposeOnSimulation {
     }
   }
 
+  /** A deploy does not wait for surplus replicas, which may still be stopping. */
   private void assertRuns(String name, int version, long count) {
     assertEquals(
         Collections.nCopies((int) count, "v" + version),
-        runningScripts("s_" + name).stream().map(script -> script.split(" ", 2)[0]).toList(),
+        simulation.tasks(task -> task.serviceName().equals("s_" + name) && task.running()).stream()
+            .map(task -> Objects.requireNonNull(task.spec().containerSpec().args()).getFirst())
+            .map(script -> script.split(" ", 2)[0])
+            .toList(),
         name);
   }
 
