@@ -52,6 +52,7 @@ final class StackWatch {
   private final DeployedSpecs deployed;
   private final DeployStages stages;
   private final Progress progress;
+  private final CrashLog crashLog;
   private final Stopwatches missing;
 
   /** The services of the last reading, by name. */
@@ -115,12 +116,7 @@ final class StackWatch {
     }
 
     String describe(String remark) {
-      return "\n  "
-          + name()
-          + ": "
-          + verdict.text()
-          + remark
-          + rollout.lastCrash().map(task -> CrashLog.of(session, task)).orElse("");
+      return "\n  " + name() + ": " + verdict.text() + remark;
     }
   }
 
@@ -132,6 +128,7 @@ final class StackWatch {
     this.stack = stack;
     this.deployed = deployed;
     this.progress = Progress.of(session, quiet);
+    this.crashLog = new CrashLog(session.api(), quiet);
     this.missing = new Stopwatches(clock);
   }
 
@@ -207,7 +204,8 @@ final class StackWatch {
               .collect(Collectors.joining());
       throw new Failure(
           "stack %s has not converged after %s, and its %s continues:%s"
-              .formatted(stack, timeout, subject(), rest));
+                  .formatted(stack, timeout, subject(), rest)
+              + lastLines(own().filter(one -> !one.is(Rollout.State.DONE))));
     }
   }
 
@@ -230,6 +228,10 @@ final class StackWatch {
   /** The services whose failure has ended the wait; none after a timeout or another error. */
   Set<String> failed() {
     return failed;
+  }
+
+  private String lastLines(Stream<Watched> services) {
+    return crashLog.of(services.map(one -> one.rollout), ofRollback);
   }
 
   private Stream<Watched> own() {
@@ -268,6 +270,7 @@ final class StackWatch {
               + stack
               + " has failed:"
               + String.join("", failures.values())
+              + lastLines(all.values().stream().filter(one -> failed.contains(one.name())))
               + (unhealthy.isEmpty() ? "" : UNHEALTHY_HINT));
     }
     failures.keySet().forEach(stages::releaseFailed);

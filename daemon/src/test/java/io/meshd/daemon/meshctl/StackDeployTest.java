@@ -44,8 +44,9 @@ class StackDeployTest extends MeshctlOnSimulation {
     MeshctlResult result = deploy("{web: {Script: start=never}, db: {}}", "--timeout 10s");
     result.assertFails();
     assertEquals(
-        "stack s has not converged after 10s, and its deploy continues:\n  s_web: 0/1 running",
-        result.err());
+        "stack s has not converged after 10s, and its deploy continues:\n  s_web: 0/1 running\n"
+            + "`meshctl service logs ID` shows the log of s_web",
+        result.err().replaceFirst("[0-9a-f]{12}", "ID"));
     result.assertTookSeconds(10, 11);
   }
 
