@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -138,8 +139,7 @@ public abstract class CliCommand {
   protected final void copy(InputStream text) throws IOException {
     byte[] chunk = new byte[8192];
     for (int length = text.read(chunk); length >= 0; length = text.read(chunk)) {
-      out().write(chunk, 0, length);
-      out().flush();
+      session().pass(false, Arrays.copyOf(chunk, length));
     }
   }
 }

@@ -27,6 +27,21 @@ public record Session(
     return new Session(api, in, err, err, false, clock, docker);
   }
 
+  /**
+   * Passes on a task's output unchanged and immediately.
+   *
+   * @throws Failure if it cannot be written, as on a full disk
+   */
+  public void pass(boolean stderr, byte[] bytes) {
+    PrintStream target = stderr ? err : out;
+    target.write(bytes, 0, bytes.length);
+    if (target.checkError()) {
+      throw new Failure(
+          "error writing to standard %s: the output is incomplete"
+              .formatted(stderr ? "error" : "output"));
+    }
+  }
+
   /** Reads a line of what the user types, without spaces around it; empty at the end of input. */
   public String readLine() {
     try {

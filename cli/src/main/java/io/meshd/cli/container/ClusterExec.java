@@ -16,7 +16,6 @@ import io.meshd.cli.http.ApiFailure;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
 
 /** Runs a command in a task that this node does not have under that name. */
@@ -99,9 +98,7 @@ public record ClusterExec(Session session, boolean tty, boolean interactive) {
       if (frame.stream() == ExecFrames.ERROR) {
         throw new Failure("Error response from daemon: " + PlainText.line(frame.text()));
       }
-      PrintStream target = frame.stream() == ExecFrames.STDOUT ? session.out() : session.err();
-      target.write(frame.payload(), 0, frame.payload().length);
-      target.flush();
+      session.pass(frame.stream() != ExecFrames.STDOUT, frame.payload());
     }
     throw new EOFException();
   }

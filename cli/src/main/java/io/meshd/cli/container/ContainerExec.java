@@ -2,6 +2,8 @@ package io.meshd.cli.container;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
+import io.meshd.api.http.ExecFrames;
 import io.meshd.api.http.FrameReader;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
@@ -14,7 +16,6 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -111,7 +112,10 @@ public final class ContainerExec extends CliCommand {
       throw new Failure("connection to the task failed: " + e.getMessage());
     }
     Integer code = api().get(path + "/json", Mesh.ExecInspect.class).exitCode();
-    return code == null ? 0 : code;
+    if (code == null) {
+      throw new Failure("the command's output has ended before the command");
+    }
+    return code;
   }
 
   /** Synchronized, so that the size that is sent last is the newest. */
@@ -152,9 +156,10 @@ public final class ContainerExec extends CliCommand {
     }
     FrameReader frames = new FrameReader(answer.body());
     for (FrameReader.Frame frame = frames.next(); frame != null; frame = frames.next()) {
-      PrintStream target = frame.stream() == 1 ? out() : session().err();
-      target.write(frame.payload(), 0, frame.payload().length);
-      target.flush();
+      if (frame.stream() == ExecFrames.ERROR) {
+        throw new Failure("Error response from daemon: " + PlainText.line(frame.text()));
+      }
+      session().pass(frame.stream() != ExecFrames.STDOUT, frame.payload());
     }
   }
 }

@@ -46,8 +46,13 @@ final class ChunkedOutput extends OutputStream {
 
   @Override
   public void close() {
-    if (!closed) {
-      closed = true;
+    if (closed) {
+      return;
+    }
+    closed = true;
+    if (disconnected) {
+      gate.end(); // a peer that has only half-closed must not take the response for complete
+    } else {
       onClose.run();
     }
   }

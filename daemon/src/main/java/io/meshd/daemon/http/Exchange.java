@@ -99,8 +99,8 @@ public interface Exchange {
 
   /**
    * A connection as two independent directions, both blocking. {@code in} ends when the peer
-   * half-closes; {@code endOutput} half-closes from this side; closing {@code out} closes the
-   * connection.
+   * half-closes; {@code endOutput} waits until all is sent, and half-closes from this side; closing
+   * {@code out} closes the connection.
    */
   record RawConnection(InputStream in, OutputStream out, Runnable endOutput) {}
 

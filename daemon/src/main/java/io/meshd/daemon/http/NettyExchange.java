@@ -352,7 +352,8 @@ final class NettyExchange implements Exchange {
     if (rawStreams == null) {
       rawStreams = rawStreams(null);
     }
-    return new RawConnection(rawStreams.input(), rawStreams.output(), rawStreams::endOutput);
+    return new RawConnection(
+        rawStreams.input(), rawStreams.output(), rawStreams::flushAndEndOutput);
   }
 
   private RawStreams rawStreams(@Nullable DefaultHttpResponse response) {

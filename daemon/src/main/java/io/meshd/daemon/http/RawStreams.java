@@ -47,8 +47,16 @@ final class RawStreams extends ChannelInboundHandlerAdapter {
     this.onDisconnect = onDisconnect;
   }
 
-  /** Half-closes the connection; the peer may go on sending. */
-  void endOutput() {
+  /**
+   * Half-closes the connection once all output is sent; the peer may go on sending. It waits,
+   * because a close after TLS has ended its output would discard what is still queued.
+   */
+  void flushAndEndOutput() {
+    gate.flush();
+    endOutput();
+  }
+
+  private void endOutput() {
     if (channel instanceof DuplexChannel duplex) {
       TlsHalfClose.endOutput(duplex);
     } else {

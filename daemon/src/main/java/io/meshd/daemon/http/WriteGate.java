@@ -58,6 +58,13 @@ final class WriteGate {
     write(message, ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
+  /** Blocks until everything queued is sent, or the connection is closed. */
+  void flush() {
+    if (channel.isOpen()) {
+      var _ = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).awaitUninterruptibly();
+    }
+  }
+
   /** Closes the connection once everything queued is sent. */
   void end() {
     write(Unpooled.EMPTY_BUFFER, ChannelFutureListener.CLOSE);

@@ -144,8 +144,8 @@ final class ContainerRoutes {
     LogRequest request = LogRequest.of(exchange);
     Thread reader = Thread.currentThread();
     exchange.onDisconnect(reader::interrupt);
-    try (OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE)) {
-      containers.runtime().logs(task.id(), request.selection(), LogMerge.lines(request, out));
-    }
+    // Not closed after an error, or the client would take the log for complete.
+    OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE);
+    containers.runtime().logs(task.id(), request.selection(), LogMerge.lines(request, out));
   }
 }

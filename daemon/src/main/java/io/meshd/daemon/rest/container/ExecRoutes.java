@@ -8,6 +8,7 @@ import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.logs.LogFrames;
@@ -31,12 +32,14 @@ final class ExecRoutes {
 
   private final LocalContainers containers;
   private final Engine engine;
+  private final EngineExecs engineExecs;
   private final Ids ids;
   private final Map<String, ExecSession> sessions = new LinkedHashMap<>();
 
   ExecRoutes(LocalContainers containers, Engine engine, Ids ids) {
     this.containers = containers;
     this.engine = engine;
+    this.engineExecs = new EngineExecs(engine);
     this.ids = ids;
   }
 
@@ -126,7 +129,7 @@ final class ExecRoutes {
   }
 
   /** The session, or null after passing the call to the Engine. */
-  private @Nullable ExecSession find(Exchange exchange) throws IOException, InterruptedException {
+  private @Nullable ExecSession find(Exchange exchange, Handler inEngine) throws Exception {
     String id = exchange.param("id");
     synchronized (sessions) {
       ExecSession session = sessions.get(id);
@@ -135,7 +138,7 @@ final class ExecRoutes {
       }
     }
     try {
-      engine.pass(exchange);
+      inEngine.handle(exchange);
       return null;
     } catch (NoEngineException _) {
       throw new ApiException(404, "No such exec instance: " + id);
@@ -143,7 +146,7 @@ final class ExecRoutes {
   }
 
   private void start(Exchange exchange) throws Exception {
-    ExecSession session = find(exchange);
+    ExecSession session = find(exchange, engineExecs::start);
     if (session == null) {
       return;
     }
@@ -170,15 +173,15 @@ final class ExecRoutes {
     session.runAttached(client);
   }
 
-  private void inspect(Exchange exchange) throws IOException, InterruptedException {
-    ExecSession session = find(exchange);
+  private void inspect(Exchange exchange) throws Exception {
+    ExecSession session = find(exchange, engineExecs::inspect);
     if (session != null) {
       exchange.respond(200, session.inspect());
     }
   }
 
-  private void resize(Exchange exchange) throws IOException, InterruptedException {
-    ExecSession session = find(exchange);
+  private void resize(Exchange exchange) throws Exception {
+    ExecSession session = find(exchange, engine::pass);
     if (session != null) {
       session.resize(number(exchange, "w"), number(exchange, "h"));
       exchange.respond(200, null);

@@ -131,6 +131,9 @@ final class RelayedExec {
     }
     FrameReader frames = new FrameReader(command);
     for (var frame = frames.next(); frame != null; frame = frames.next()) {
+      if (frame.stream() == ExecFrames.ERROR) {
+        throw new IOException(frame.text());
+      }
       out.write(
           frame.stream() == ExecFrames.STDOUT ? ExecFrames.STDOUT : ExecFrames.STDERR,
           frame.payload());

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** This node's Docker Engine, which may start and stop at any time. Every call blocks. */
@@ -47,6 +49,9 @@ public final class Engine {
 
   /** How long an Engine that did not answer in time is not asked for its version again. */
   private static final long HUNG_NANOS = Duration.ofSeconds(20).toNanos();
+
+  private static final Pattern COMMAND_STREAM =
+      Pattern.compile("/exec/[^/]+/start|/containers/[^/]+/attach");
 
   private final MovedSocket socket;
   private final Path own;
@@ -204,6 +209,11 @@ public final class Engine {
     return call("GET", null, pathAndQuery, null, Map.of(), null);
   }
 
+  /** Like {@link #stream(String)}, but reading fails if the Engine stops before the end. */
+  public EngineAnswer streamWhole(String pathAndQuery) throws IOException {
+    return call("GET", null, pathAndQuery, null, Map.of("Connection", "close"), null);
+  }
+
   /**
    * Requests a document, in the newest version that the Engine speaks.
    *
@@ -303,7 +313,8 @@ public final class Engine {
       byte @Nullable [] json,
       Map<String, String> headers)
       throws IOException {
-    RequestHead head = new RequestHead(method, target, "HTTP/1.0").header("Host", "docker");
+    String protocol = headers.containsKey("Connection") ? "HTTP/1.1" : "HTTP/1.0";
+    RequestHead head = new RequestHead(method, target, protocol).header("Host", "docker");
     headers.forEach(head::header);
     if (json != null) {
       if (!headers.containsKey("Content-Type")) {
@@ -328,11 +339,27 @@ public final class Engine {
   /** Hands the connection over, with another path and body. */
   public void pass(Exchange exchange, String path, byte[] body)
       throws IOException, InterruptedException {
+    pass(exchange, path, body, _ -> {});
+  }
+
+  /** {@code onEnd}: learns whether the response is whole, before the client sees its end. */
+  public void pass(Exchange exchange, String path, byte[] body, Consumer<Boolean> onEnd)
+      throws IOException, InterruptedException {
     String query = exchange.rawQuery().isEmpty() ? "" : "?" + exchange.rawQuery();
     String target = version().path(exchange.apiVersion(), path) + query;
     try (EngineSocket connection = connect()) {
-      new EngineRelay(exchange, connection).run(target, body);
+      new EngineRelay(exchange, connection, commandOutput(path)).run(target, body, onEnd);
     }
+  }
+
+  /** Null unless the path's response is the output of a command. */
+  private @Nullable CommandOutput commandOutput(String path) {
+    if (!COMMAND_STREAM.matcher(path).matches()) {
+      return null;
+    }
+    String inspect = path.substring(0, path.lastIndexOf('/')) + "/json";
+    String pid = path.startsWith("/exec/") ? "/Pid" : "/State/Pid";
+    return new CommandOutput(() -> document(inspect).at(pid).asLong());
   }
 
   /** Sends a client's request with another body, without a time limit. */

@@ -7,6 +7,7 @@ import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An answer of the Engine. Its body ends with the connection: requests use HTTP/1.0, which has no
- * chunks.
+ * chunks, except those of {@link Engine#streamWhole}.
  *
  * @param headers names in lower case
  */
@@ -31,6 +32,9 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
   static EngineAnswer read(InputStream in) throws IOException {
     try {
       HttpAnswer head = HttpAnswer.read(in, false);
+      if (head.headers().containsKey("transfer-encoding")) {
+        return new EngineAnswer(head.status(), head.headers(), closing(head.body(), in));
+      }
       // Not head.body(): a response to HEAD has a Content-Length and no body.
       return new EngineAnswer(head.status(), head.headers(), in);
     } catch (HttpAnswer.NotHttpException e) {
@@ -38,6 +42,15 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     } catch (EOFException _) {
       throw new IOException("the Docker Engine closed the connection without a response");
     }
+  }
+
+  private static InputStream closing(InputStream body, InputStream connection) {
+    return new FilterInputStream(body) {
+      @Override
+      public void close() throws IOException {
+        connection.close();
+      }
+    };
   }
 
   public boolean ok() {

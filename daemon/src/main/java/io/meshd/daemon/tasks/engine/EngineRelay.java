@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Relays one client's connection to the Engine, byte by byte. The Engine is asked to close its
@@ -38,8 +40,11 @@ final class EngineRelay {
 
   private final Exchange exchange;
   private final EngineSocket engine;
+  private final @Nullable CommandOutput command;
 
-  EngineRelay(Exchange exchange, EngineSocket engine) {
+  /** {@code command}: copies the response if that is a command's output. */
+  EngineRelay(Exchange exchange, EngineSocket engine, @Nullable CommandOutput command) {
+    this.command = command;
     this.exchange = exchange;
     this.engine = engine;
   }
@@ -47,14 +52,20 @@ final class EngineRelay {
   /**
    * @param target path with version, and query
    * @param body all of the request's body, or nothing if it was not read yet
+   * @param onEnd learns whether the response is whole
    */
-  void run(String target, byte[] body) throws IOException, InterruptedException {
+  void run(String target, byte[] body, Consumer<Boolean> onEnd)
+      throws IOException, InterruptedException {
     head(target, body).send(engine.out(), StandardCharsets.ISO_8859_1, body);
     Exchange.RawConnection client = exchange.takeOver();
     exchange.onDisconnect(engine::close);
     Thread out = Thread.ofVirtual().name("to-engine", 0).start(() -> toEngine(client.in()));
     try {
-      copy(engine.in(), client.out());
+      if (command == null) {
+        copy(engine.in(), client.out());
+      } else {
+        onEnd.accept(command.copy(engine.in(), client.out()));
+      }
       client.endOutput().run();
       out.join(LINGER);
     } catch (IOException _) {
