@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.logs;
 
 import io.meshd.daemon.cluster.control.FanIn;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
@@ -42,6 +43,8 @@ public final class LogMerge {
 
   private final Set<String> warned = new ConcurrentSkipListSet<>();
 
+  private volatile boolean endless;
+
   /** Copies a log into a sink until it ends. */
   @FunctionalInterface
   interface Source {
@@ -71,7 +74,15 @@ public final class LogMerge {
         e -> {
           LOG.info("cannot read the log of task {}: {}", task.name(), e.getMessage());
           missing(String.valueOf(e.getMessage()));
+          if (endless && !stopped()) {
+            warn(task, "warning: incomplete log stream: " + e.getMessage());
+          }
         });
+  }
+
+  /** Reports a log that fails immediately, because the response may never end. */
+  void warnOfFailures() {
+    endless = true;
   }
 
   /** Whether the client has yet to read the log of a task that no longer exists. */
@@ -194,6 +205,10 @@ public final class LogMerge {
     reportMissing();
     if (out instanceof LineBatches batches) {
       batches.sendRest();
+    }
+    if (terminal && !missing.isEmpty()) {
+      // Without frames, only a response that breaks off makes the client fail.
+      throw new ApiException(503, "incomplete log stream");
     }
   }
 

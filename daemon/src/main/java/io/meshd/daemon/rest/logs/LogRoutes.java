@@ -85,6 +85,9 @@ public final class LogRoutes {
     ServiceRecord record = Lookup.service(states.get(), exchange.param("id"));
     String service = record.id();
     LogMerge merge = merge(exchange, request, record.spec().taskTemplate());
+    if (request.selection().follow()) {
+      merge.warnOfFailures();
+    }
     Set<String> added = new HashSet<>();
     Set<String> down = new HashSet<>();
     addNewTasks(merge, request, service, states, added);

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.logs;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.MapMaker;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.StreamedResponse;
@@ -11,9 +12,12 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +36,13 @@ final class RemoteLogs {
   /** Most connections in a row that are replaced although they were lost right away. */
   private static final int MAX_SHORT_LIVED = 3;
 
+  /** Most connections to a node that are being opened. It allows 64 handshakes from one address. */
+  private static final int MAX_OPENING = 16;
+
   private final NodeReader nodes;
+
+  /** By the node's ID. */
+  private final Map<String, Semaphore> opening = new MapMaker().weakValues().makeMap();
 
   record Asked(String taskId, TaskLogs.Selection lines) {
     static Asked of(Exchange call) {
@@ -49,6 +59,17 @@ final class RemoteLogs {
 
   RemoteLogs(NodeReader nodes) {
     this.nodes = nodes;
+  }
+
+  private InputStream openInTurn(NodeRecord node, String target, Duration limit)
+      throws IOException, InterruptedException {
+    Semaphore turns = opening.computeIfAbsent(node.id(), _ -> new Semaphore(MAX_OPENING, true));
+    turns.acquire();
+    try {
+      return nodes.get(node, target, limit);
+    } finally {
+      turns.release();
+    }
   }
 
   static String unavailable(NodeRecord node) {
@@ -111,7 +132,7 @@ final class RemoteLogs {
       Supplier<ClusterState> states)
       throws IOException, InterruptedException {
     try {
-      return new StreamedResponse(nodes, states)
+      return new StreamedResponse(this::openInTurn, states)
           .read(
               node,
               CALL,

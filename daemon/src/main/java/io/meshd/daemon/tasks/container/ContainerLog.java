@@ -5,6 +5,7 @@ import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -122,7 +123,9 @@ final class ContainerLog {
 
   /** Reads the log as {@link TaskLogs#logs} describes. That of a removed container is empty. */
   void read(TaskLogs.Selection selection, TaskLogs.LogSink sink) throws IOException {
-    try (EngineAnswer answer = engine.stream("/containers/" + id + "/logs?" + query(selection))) {
+    String path = "/containers/" + id + "/logs?" + query(selection);
+    try (EngineAnswer answer =
+        selection.follow() ? engine.stream(path) : engine.streamWhole(path)) {
       Lines out = new Lines(false, selection, sink);
       Lines err = new Lines(true, selection, sink);
       if (tty) {
@@ -132,6 +135,8 @@ final class ContainerLog {
       }
       out.end();
       err.end();
+    } catch (EOFException e) {
+      throw new IOException("the Docker Engine stopped in the middle of a log", e);
     } catch (ApiException e) {
       if (!isRemoved(e)) {
         throw new RefusedException(e.status(), e.text());
