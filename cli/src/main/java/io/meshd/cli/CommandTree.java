@@ -57,6 +57,7 @@ import io.meshd.cli.service.ServiceUnpublish;
 import io.meshd.cli.service.ServiceUpdate;
 import io.meshd.cli.stack.StackCommand;
 import io.meshd.cli.stack.StackDeploy;
+import io.meshd.cli.stack.StackLogs;
 import io.meshd.cli.stack.StackRollback;
 import io.meshd.cli.stack.StackStart;
 import io.meshd.cli.stack.StackStop;
@@ -145,6 +146,7 @@ final class CommandTree {
       case "service unpublish" -> new ServiceUnpublish();
       case "service update" -> new ServiceUpdate();
       case "stack deploy" -> new StackDeploy();
+      case "stack logs" -> new StackLogs();
       case "stack ls" -> new StackCommand.Ls();
       case "stack ps" -> new StackCommand.Ps();
       case "stack rm" -> new StackCommand.Rm();
@@ -263,7 +265,7 @@ final class CommandTree {
           case "service" ->
               "access create inspect logs ls move ps publish rebalance rm rollback run scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
-          case "stack" -> "deploy ls ps rm rollback services start stop";
+          case "stack" -> "deploy logs ls ps rm rollback services start stop";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";
           case "plugin" -> "install rm";

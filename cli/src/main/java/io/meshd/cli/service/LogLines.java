@@ -3,15 +3,20 @@ package io.meshd.cli.service;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
+import io.meshd.api.http.ExecFrames;
+import io.meshd.api.http.FrameReader;
+import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.task.NameResolver;
+import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats a line of a service's log: {@code web.1.abc@node | } replaces the IDs before the text.
@@ -21,17 +26,13 @@ import java.util.TreeMap;
  *                                          node, service and task under com.docker.swarm.*
  * </pre>
  */
-final class LogLines {
+public final class LogLines {
   private static final String NODE = "com.docker.swarm.node.id";
   private static final String SERVICE = "com.docker.swarm.service.id";
   private static final String TASK = "com.docker.swarm.task.id";
 
-  /** The flags of {@code service logs}. */
-  record Style(
-      boolean timestamps, boolean details, boolean noResolve, boolean noTaskIds, boolean noTrunc) {}
-
   private final ApiClient api;
-  private final Style style;
+  private final LogFlags style;
   private final int slotWidth;
   private final NameResolver names;
   private final Map<String, String> prefixes = new HashMap<>();
@@ -39,17 +40,35 @@ final class LogLines {
   /** By the details, which are the same in all lines of a task. */
   private final Map<String, String> heads = new HashMap<>();
 
-  LogLines(ApiClient api, Style style, int slotWidth) {
+  public LogLines(ApiClient api, LogFlags style, int slotWidth) {
     this.api = api;
     this.style = style;
     this.slotWidth = slotWidth;
     this.names = new NameResolver(api, style.noResolve);
   }
 
+  /** Whether the response is the output of terminals: text without frames. */
+  public static boolean isOfTerminal(UnixHttp.Answer answer) {
+    return "application/vnd.docker.raw-stream".equals(answer.headers().get("content-type"));
+  }
+
+  /**
+   * Returns the next line, or null at the end.
+   *
+   * @throws Failure if the daemon sends an error
+   */
+  public static FrameReader.@Nullable Frame next(FrameReader frames) throws IOException {
+    FrameReader.Frame frame = frames.next();
+    if (frame != null && frame.stream() == ExecFrames.ERROR) {
+      throw new Failure("error from daemon in stream: " + frame.text().strip());
+    }
+    return frame;
+  }
+
   /**
    * @param line one line, with its line feed
    */
-  byte[] format(byte[] line) {
+  public byte[] format(byte[] line) {
     String text = new String(line, StandardCharsets.ISO_8859_1);
     int parts = style.timestamps ? 3 : 2;
     String[] words = text.split(" ", parts);
@@ -100,8 +119,9 @@ final class LogLines {
     return prefixes.computeIfAbsent(
         task,
         id -> {
-          JsonNode found = api.getTree(Paths.TASKS + "/" + ApiClient.encode(id));
-          String slot = String.valueOf(found.path("Slot").asLong());
+          // A slow reader may get to a task's lines after the task was deleted.
+          JsonNode found = api.find(Paths.TASKS, id, "");
+          String slot = found == null ? "?" : String.valueOf(found.path("Slot").asLong());
           String name = names.service(service) + "." + slot;
           if (!style.noTaskIds) {
             name += "." + (style.noTrunc ? id : HumanText.shortId(id));

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A stack's services at one time, for {@code stack stop} and {@code stack start}.
+ * A stack's services at one time, for {@code stack stop}, {@code start} and {@code logs}.
  *
  * @param all by name
  */
@@ -44,16 +44,22 @@ record StackServices(ApiClient api, String stack, Map<String, Services.Service> 
     }
     return names.isEmpty()
         ? all.keySet().stream().filter(name -> !isJob(name)).toList()
-        : names.stream().map(this::fullName).distinct().toList();
+        : names.stream().map(this::fullName).map(this::requireNoJob).distinct().toList();
   }
 
-  private String fullName(String name) {
-    String full = all.containsKey(stack + "_" + name) ? stack + "_" + name : name;
+  /** The full name of a service that a user has named in full, or as in the stack's file. */
+  String fullName(String name) {
+    String ofFile = stack + "_" + name.replace('.', '-');
+    String full = all.containsKey(ofFile) ? ofFile : name;
     if (!all.containsKey(full)) {
       throw new Failure(
           "stack %1$s has no service %2$s: `meshctl stack services %1$s` lists them"
               .formatted(stack, name));
     }
+    return full;
+  }
+
+  private String requireNoJob(String full) {
     if (isJob(full)) {
       throw new Failure(
           "%1$s is a job, which is neither stopped nor started: a deploy or `meshctl service update --force %1$s` runs it"

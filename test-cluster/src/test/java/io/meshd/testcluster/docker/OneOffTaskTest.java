@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.Scenario;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -169,5 +170,117 @@ class OneOffTaskTest {
     assertEquals(
         "2", shop.sh("meshctl service run --image local/next:2 shop_web sh -c 'echo $VERSION'"));
     assertEquals("tool", shop.sh("meshctl service run --compose shop_tool sh -c 'echo $KIND'"));
+  }
+
+  /** The Engine discards output 2 s after an exec has exited, and 32 s after a container has. */
+  @Test
+  @Order(7)
+  void stalledReaderGetsTheEndOfTheOutput() {
+    shop.write(
+        "dump.sh",
+        """
+        # Writes until all buffers on its way are full, and leaves the number of bytes in a file.
+        (n=0; while head -c 65536 /dev/zero; do echo $((n += 65536)) >/w/$1.part; done) &
+        until [ "${last:-0}" -gt 1000000 ] && [ "$last" = "$(cat /w/$1.part)" ]; do
+          last=$(cat /w/$1.part); sleep 1
+        done
+        kill $!; echo $last >/w/$1.written
+        """);
+    List<String> results =
+        shop.sh(
+                """
+                %s --name dump --mode global --mount "type=bind,src=$PWD,dst=/w" busybox sleep 100000 >/dev/null
+                stalled() {
+                  name=$1; shift
+                  { "$@" sh /w/dump.sh $name 2>$name.err || echo failed >$name.written; } | {
+                    until [ -s $name.written ]; do sleep 0.1; done; sleep %d; wc -c >$name.read; }
+                  [ $(cat $name.read) -ge $(cat $name.written) ] && echo whole || echo $name $(cat $name.written $name.err)
+                }
+                here=$(docker ps -qf name=dump)
+                stalled local meshctl exec $here &
+                stalled docker docker -H unix:///run/meshd/meshd.sock exec $here &
+                stalled remote meshctl exec dump.n2 &
+                stalled run meshctl service run dump.n2 &
+                wait
+                """
+                    .formatted(CREATE, Boolean.getBoolean("meshd.long") ? 40 : 3))
+            .lines()
+            .toList();
+    // A daemon that gets no CPU time for two seconds must report that it was too late.
+    assertTrue(
+        results.size() == 4
+            && results.contains("whole")
+            && results.stream()
+                .allMatch(line -> line.matches("whole|\\w+ failed .*output may be incomplete.*")),
+        results::toString);
+    assertSays(
+        shop.run("n1", "meshctl exec dump.n2 head -c 1000000 /dev/zero >/dev/full"),
+        1,
+        "error writing to standard output");
+  }
+
+  @Test
+  @Order(8)
+  void failedDeployAndStackLogsShowWhatTasksPrinted() {
+    shop.write(
+        "talk.yml",
+        """
+        version: "3.8"
+        services:
+          first:
+            image: busybox
+            init: true
+            tty: true
+            command: sh -c 'echo one; touch /w/1; until [ -e /w/2 ]; do sleep 0.1; done; echo three; touch /w/3; sleep 100000'
+            volumes: [".:/w"]
+            deploy: {placement: {constraints: [node.hostname == n1]}}
+          second:
+            image: busybox
+            command: sh -c 'until [ -e /w/1 ]; do sleep 0.1; done; printf "two\\a\\n" >&2; until [ -e /w/3 ]; do sleep 0.1; done; exit 3'
+            volumes: [".:/w"]
+            deploy: {placement: {constraints: [node.hostname == n2]}, restart_policy: {condition: none}}
+        """);
+    String deploy = "meshctl stack deploy --resolve-image never -c talk.yml ";
+    shop.sh(deploy + "--detach talk");
+    awaitOutput("2", "meshctl stack logs talk 2>&1 | wc -l");
+    shop.sh("touch 2");
+    assertSays(shop.run("n1", deploy + "talk"), 1, "The last lines of talk_second", "| two\\u0007");
+    assertFalse(shop.run("n1", deploy + "--quiet talk").err().contains("| two"));
+
+    assertEquals(
+        "talk_first.1@n1 | one talk_first.1@n1 | three",
+        shop.sh("echo $(meshctl stack logs --no-task-ids talk first | tr -d '\\r')"));
+    assertEquals(
+        "talk_second.1@n2 | two",
+        shop.sh(
+            "meshctl stack logs -f --no-task-ids talk talk_second >followed 2>&1 & "
+                + "until grep -q two followed; do kill -0 $!; sleep 0.1; done; kill $!; "
+                + "echo $(head -n1 followed | tr -d '\\a')"));
+  }
+
+  @Test
+  @Order(9)
+  void execThatARestartHasCutFails() {
+    shop.sh(
+        """
+        here=$(docker ps -qf name=dump)
+        cut() {
+          name=$1; shift
+          { "$@" exec $here sh -c "touch /w/$name.runs; until [ -e /w/end ]; do sleep 0.1; done" 2>$name.err &&
+            echo 0 || echo failed; } >$name.code
+        }
+        cut a meshctl </dev/null >/dev/null 2>&1 &
+        cut b docker -H unix:///run/meshd/meshd.sock </dev/null >/dev/null 2>&1 &
+        until [ -e a.runs ] && [ -e b.runs ]; do sleep 0.1; done
+        docker inspect --format '{{index .ExecIDs 0}}' $here >exec.id
+        """);
+    cluster.kill("n1");
+    cluster.start("n1");
+    awaitOutput("failed\nfailed", "cat a.code b.code");
+    // A client that was still reading asks for the exit code only now.
+    awaitOutput(
+        "1",
+        "curl -s --unix-socket /run/meshd/meshd.sock localhost/exec/$(cat exec.id)/json | grep -c 'may be incomplete' || :");
+    shop.sh("touch end");
   }
 }
