@@ -172,7 +172,7 @@ class OneOffTaskTest {
     assertEquals("tool", shop.sh("meshctl service run --compose shop_tool sh -c 'echo $KIND'"));
   }
 
-  /** The Engine discards output 2 s after an exec has exited, and 32 s after a container has. */
+  /** The Engine waits 2 s for an exec's output. The long form also outlasts its 30 s for a task. */
   @Test
   @Order(7)
   void stalledReaderGetsTheEndOfTheOutput() {
