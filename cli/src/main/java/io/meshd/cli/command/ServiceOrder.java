@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -42,6 +43,10 @@ public final class ServiceOrder {
       }
     }
     needs.put(spec.name(), all);
+  }
+
+  public Services.ServiceSpec spec(String service) {
+    return Objects.requireNonNull(specs.get(service));
   }
 
   /** The existing services that the labels of this one name. */

@@ -227,12 +227,12 @@ public record Rollout(
   }
 
   /** Whether services that wait for this one may start, although its tasks are still monitored. */
-  public boolean isReady() {
+  public boolean isReady(boolean ofRollback) {
     Services.UpdateStatus update = service.updateStatus();
     return hasConverged()
         && good() > 0
         && !hidesLeadersWork()
-        && (update == null || !(update.rollback() || update.paused()));
+        && (update == null || !((update.rollback() && !ofRollback) || update.paused()));
   }
 
   /**
@@ -455,11 +455,11 @@ public record Rollout(
    * Whether a plain service of a Compose project has started its present spec, whatever has
    * happened to the task since.
    */
-  public boolean hasStarted() {
+  public boolean hasStarted(boolean ofRollback) {
     Services.UpdateStatus update = service.updateStatus();
     return ComposeLabels.isPlain(service.spec().taskTemplate())
         && !hasOldTasks()
-        && (update == null || !update.rollback())
+        && (update == null || ofRollback || !update.rollback())
         && current.stream()
             .anyMatch(
                 task ->

@@ -33,8 +33,6 @@ final class DeployStages {
   /** The running jobs that hold back due services. */
   private final Set<String> jobs = new TreeSet<>();
 
-  private Runnable whenAllSent = () -> {};
-
   /**
    * @param dependencies of each service, in an order in which the services can start
    * @param stopper stops what must not run beside a service, and returns those that still do
@@ -65,11 +63,6 @@ final class DeployStages {
     return this;
   }
 
-  /** The action runs after the last service was sent, and again if it fails. */
-  void whenAllSent(Runnable action) {
-    whenAllSent = action;
-  }
-
   /** Sends the services that wait for nothing. One that fails stays due. */
   void sendDue() {
     stopping = new ArrayList<>();
@@ -92,10 +85,6 @@ final class DeployStages {
         sender.accept(name);
         held.remove(name);
       }
-    }
-    if (allSent()) {
-      whenAllSent.run();
-      whenAllSent = () -> {};
     }
   }
 

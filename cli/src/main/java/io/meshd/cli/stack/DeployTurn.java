@@ -4,8 +4,7 @@ import io.meshd.api.Deploys;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
-import java.util.Collection;
-import java.util.List;
+import io.meshd.cli.stack.plan.DeployPlan;
 
 /**
  * The place of this command among the deploys and rollbacks of its stack; see {@link Deploys}.
@@ -34,11 +33,15 @@ record DeployTurn(ApiClient api, String stack, long ticket) {
     }
   }
 
-  /** Records that the deploy has sent all these services. */
-  void end(String deploy, Collection<String> services) {
-    if (ticket != 0) {
-      api.call("POST", Deploys.END + "?deploy=" + deploy, new Deploys.End(List.copyOf(services)));
+  /** Announces a prepared plan. Returns {@code id}, or for a repetition the first attempt's ID. */
+  String announce(String id, DeployPlan plan) {
+    if (ticket == 0) {
+      return id;
     }
+    Deploys.Release release =
+        new Deploys.Release(
+            ReleaseDigest.of(plan.specs()), !plan.pruned().isEmpty() || plan.changesRelease());
+    return api.post(Deploys.RELEASE + "?deploy=" + id, release, Deploys.Id.class).id();
   }
 
   static boolean wasSuperseded(Failure failure) {

@@ -24,25 +24,38 @@ final class DeployUndo {
   /** The stack's services, by name. */
   private final Map<String, Services.Service> services;
 
+  private boolean begun;
+
   DeployUndo(DeployRun run) {
     this.run = run;
     session = run.session();
     stack = run.stack();
     begunNanos = session.clock().nanoTime();
-    services = DeployedSpecs.read(session.api(), stack, "?undo=true");
+    services = StackServices.read(session.api(), stack, "?undo=true").all();
   }
 
-  /** Undoes the stack's last deploy that changed something, with the attempts that preceded it. */
+  /** Undoes the stack's last deploy that changed something. */
   void last(DeployTurn turn, boolean dryRun) {
     String id = lastDeploy();
     Predicate<Services.Service> ofDeploy =
-        one -> isOf(id, one) || (one.deploy() != null && UndoChoice.undoOf(one).unfinished());
+        one -> isOf(id, one) && UndoChoice.undoOf(one).since() != Deploys.Since.OUTDATED;
     UndoChoice choice = choose(ofDeploy, false);
     RollbackPlan plan = plan(choice);
     if (!plan.errors().isEmpty()) {
       throw new Failure(
           "the stack cannot be rolled back, and nothing was changed:\n  "
               + String.join("\n  ", plan.errors()));
+    }
+    if (!dryRun && !begun) {
+      // Only a rollback that has passed its checks supersedes a deploy, which may have written
+      // since.
+      turn.begin();
+      DeployUndo again = new DeployUndo(run);
+      if (!again.services.equals(services)) {
+        again.begun = true;
+        again.last(turn, false);
+        return;
+      }
     }
     choice.left.forEach(session.out()::println);
     List<String> others =
@@ -54,7 +67,7 @@ final class DeployUndo {
     if (dryRun) {
       plan.printDryRun();
     } else {
-      turn.end(id, services.keySet());
+
       carryOut(plan);
     }
     if (!choice.edited.isEmpty()) {
@@ -67,15 +80,15 @@ final class DeployUndo {
           .out()
           .println(
               choice.steps.isEmpty()
-                  ? "Stack %s has nothing to roll back: to go further back, deploy the older file"
+                  ? "The last deploy of stack %s has left nothing to roll back: to go further back, deploy the older file"
                       .formatted(stack)
                   : "Stack " + stack + " is rolled back");
     }
   }
 
   /** Undoes what it can of a deploy that has just failed, and returns the end of its error. */
-  String afterFailure(String id) {
-    UndoChoice choice = choose(one -> isOf(id, one), true);
+  String afterFailure(Predicate<Services.Service> changed) {
+    UndoChoice choice = choose(changed, true);
     RollbackPlan plan = plan(choice);
     plan.errors().forEach(error -> choice.left.add("Cannot roll back " + error));
     if (choice.steps.removeIf(plan::refuses)) {
@@ -102,11 +115,10 @@ final class DeployUndo {
         services.values().stream()
             .filter(one -> one.deploy() != null)
             .max(Comparator.comparingLong(one -> Objects.requireNonNull(one.deploy()).index()))
-            .filter(one -> UndoChoice.undoOf(one).since() != Deploys.Since.OUTDATED)
             .orElseThrow(
                 () ->
                     new Failure(
-                        "no service of stack %s has a deploy by meshctl to undo: use `meshctl service rollback`, or deploy the older file"
+                        "no deploy by meshctl is recorded for stack %s: use `meshctl service rollback`, or deploy the older file"
                             .formatted(stack)));
     return Objects.requireNonNull(last.deploy()).id();
   }
@@ -126,7 +138,7 @@ final class DeployUndo {
 
   private RollbackPlan plan(UndoChoice choice) {
     return new RollbackPlan(
-        session, choice.steps, services.values().stream().map(Services.Service::spec).toList());
+        session, choice.steps, new StackServices(session.api(), stack, services));
   }
 
   private void warnOfStopped(UndoChoice choice) {
@@ -156,7 +168,9 @@ final class DeployUndo {
 
   private void carryOut(RollbackPlan plan) {
     DeployedSpecs sent = new DeployedSpecs(session.api(), stack);
-    DeployStages stages = run.stages(plan, run.prepare(plan, begunNanos), sent, "");
+    RunningJobs jobs = run.prepare(plan, begunNanos);
+    jobs.cancelWaiting();
+    DeployStages stages = run.stages(plan, jobs, sent, "");
     try {
       new StackWatch(session, stack, sent, stages, run.quiet())
           .awaitRollback(run.timeout(), begunNanos);

@@ -5,10 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.stack.compose.ComposePlan;
 import java.util.HashMap;
@@ -18,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -38,17 +35,7 @@ final class DeployedSpecs {
   /** Reads the stack as it is before the deploy. */
   DeployedSpecs(ApiClient api, String stack) {
     this.api = api;
-    before = read(api, stack, "");
-  }
-
-  /** A stack's services by name. {@code query}: with its question mark, or empty. */
-  static Map<String, Services.Service> read(ApiClient api, String stack, String query) {
-    List<FilterSpec> label =
-        List.of(new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack));
-    Map<String, Services.Service> services = new TreeMap<>();
-    api.list(Paths.SERVICES + query, label, Services.Service[].class)
-        .forEach(one -> services.put(one.spec().name(), one));
-    return services;
+    before = StackServices.read(api, stack).all();
   }
 
   /** Expects the deploy itself to move services, which rewrites their constraints. */
@@ -92,6 +79,14 @@ final class DeployedSpecs {
         contested.add(name);
       }
     }
+  }
+
+  /** Whether this deploy has changed the service, and not only an earlier attempt of it. */
+  boolean hasChanged(Services.Service now, String id) {
+    Services.Service first = before.get(now.spec().name());
+    return now.deploy() != null
+        && now.deploy().id().equals(id)
+        && (first == null || !Objects.equals(lastDeploy(first), lastDeploy(now)));
   }
 
   private static @Nullable Long lastDeploy(Services.Service service) {

@@ -15,22 +15,19 @@ import io.meshd.cli.http.VersionedChange;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.PlanCheck;
 import io.meshd.cli.stack.plan.StartCondition;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 
 /** The updates that undo a deploy, in the order of the restored specs. */
 final class RollbackPlan implements DeployPlan {
-  /** The conditions of {@code depends_on} are not stored, so each counts as the strictest. */
-  private static final StartCondition READY = new StartCondition(true, false);
 
   private final Session session;
   private final ApiClient api;
+  private final StackServices stack;
 
   /** By name, in the order in which they are sent. */
   private final Map<String, Step> steps = new LinkedHashMap<>();
@@ -74,12 +71,12 @@ final class RollbackPlan implements DeployPlan {
     }
   }
 
-  /** {@code stack}: the present specs of all its services. */
-  RollbackPlan(Session session, List<Step> all, Collection<Services.ServiceSpec> stack) {
+  RollbackPlan(Session session, List<Step> all, StackServices stack) {
+    this.stack = stack;
     this.session = session;
     api = session.api();
     Map<String, Services.ServiceSpec> specs = new HashMap<>();
-    stack.forEach(spec -> specs.put(spec.name(), spec));
+    stack.all().forEach((name, service) -> specs.put(name, service.spec()));
     all.forEach(step -> specs.put(step.name(), step.spec()));
     ServiceOrder order = new ServiceOrder(specs.values());
     // A service needs more others than each of those does. Where the order is free, the last
@@ -90,13 +87,11 @@ final class RollbackPlan implements DeployPlan {
                 .thenComparing(step -> order.needs(step.name()).size())
                 .thenComparing(step -> -step.deploy().index()))
         .forEach(step -> steps.put(step.name(), step));
+    StartConditions conditions =
+        new StartConditions(order, name -> !dependencies.containsKey(name));
     for (Step step : steps.values()) {
       if (!step.isStopped()) {
-        Map<String, StartCondition> targets = new TreeMap<>();
-        order.needs(step.name()).stream()
-            .filter(dependencies::containsKey)
-            .forEach(target -> targets.put(target, READY));
-        dependencies.put(step.name(), targets);
+        dependencies.put(step.name(), conditions.of(step.name()));
       }
     }
     check =
@@ -178,20 +173,13 @@ final class RollbackPlan implements DeployPlan {
       post(step.service(), step.spec(), "previous");
     } else {
       if (step.stoppedAtEngine()) {
-        var _ = VersionedChange.make(() -> stop(read(step)));
+        // Without the label, the new spec would start a new container.
+        stack.change(name, spec -> spec.withObject("/Labels").put(ComposeLabels.STOPPED, "true"));
       }
       // The leader refuses this if the service has been edited since the plan was made.
       var _ = VersionedChange.make(() -> post(read(step), step.spec(), Deploys.ROLLBACK));
     }
     return "Rolling back service " + name;
-  }
-
-  /** Without the label, the new spec would start a new container. */
-  private JsonNode stop(Services.Service service) {
-    Map<String, String> labels =
-        new HashMap<>(Objects.requireNonNullElse(service.spec().labels(), Map.of()));
-    labels.put(ComposeLabels.STOPPED, "true");
-    return post(service, service.spec().withLabels(labels), "none");
   }
 
   private Services.Service read(Step step) {

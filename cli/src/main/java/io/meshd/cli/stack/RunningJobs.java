@@ -8,7 +8,6 @@ import io.meshd.cli.service.Rollout;
 import io.meshd.cli.service.RolloutReader;
 import io.meshd.cli.stack.plan.DeployPlan;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +24,7 @@ final class RunningJobs {
   private final Session session;
   private final String stack;
   private final DeployPlan plan;
+  private final StackServices deployed;
 
   /** The awaited jobs that this deploy has not sent, each with the services that it needs. */
   private final Map<String, Set<String>> jobs = new TreeMap<>();
@@ -35,13 +35,12 @@ final class RunningJobs {
     this.session = session;
     this.stack = stack;
     this.plan = plan;
-    Map<String, Services.Service> services = DeployedSpecs.read(session.api(), stack, "");
-    Map<String, Services.ServiceSpec> specs = new HashMap<>();
-    services.forEach((name, service) -> specs.put(name, service.spec()));
-    ServiceOrder order = new ServiceOrder(specs.values());
+    deployed = StackServices.read(session.api(), stack);
+    Map<String, Services.Service> services = deployed.all();
+    ServiceOrder order = deployed.order();
     Set<String> awaited = new HashSet<>();
     plan.dependencies().values().forEach(targets -> awaited.addAll(targets.keySet()));
-    specs.keySet().forEach(name -> awaited.addAll(order.needs(name)));
+    services.keySet().forEach(name -> awaited.addAll(order.needs(name)));
     services.forEach(
         (name, service) -> {
           Map<String, String> labels = service.spec().labels();
@@ -73,34 +72,66 @@ final class RunningJobs {
     return running;
   }
 
+  /**
+   * Ends the runs that wait for their first or next attempt. After a rollback, such a job would
+   * migrate the restored database under the old version.
+   */
+  void cancelWaiting() {
+    for (Rollout job : read(_ -> true)) {
+      String name = job.service().spec().name();
+      if (job.hasRunningAttempt()
+          || job.judge(session.clock().now()).state() != Rollout.State.WAITING) {
+        continue;
+      }
+      if (isGlobal(job)) {
+        session
+            .err()
+            .println(
+                "WARNING: job %1$s has not finished, and may still run: `meshctl service rm %1$s` prevents that"
+                    .formatted(name));
+      } else {
+        deployed.change(
+            name, spec -> spec.withObject("/Mode/ReplicatedJob").put("TotalCompletions", 0));
+        session.err().println("Job %s has not finished, and is cancelled".formatted(name));
+      }
+      jobs.remove(name);
+    }
+  }
+
+  private static boolean isGlobal(Rollout job) {
+    Services.ServiceMode mode = job.service().spec().mode();
+    return mode != null && mode.globalJob() != null;
+  }
+
   private boolean needs(String job, String name) {
     return jobs.getOrDefault(job, Set.of()).contains(name);
   }
 
   private List<Rollout> running(Predicate<String> concerned) {
+    return read(concerned).stream().filter(Rollout::hasRunningAttempt).toList();
+  }
+
+  private List<Rollout> read(Predicate<String> concerned) {
     List<String> names = jobs.keySet().stream().filter(concerned).toList();
     if (names.isEmpty()) {
       return List.of();
     }
     Map<String, Rollout> all = new RolloutReader(session.api()).stack(stack, List.of());
-    return names.stream()
-        .filter(all::containsKey)
-        .map(all::get)
-        .filter(Rollout::hasRunningAttempt)
-        .toList();
+    return names.stream().filter(all::containsKey).map(all::get).toList();
   }
 
   private List<String> announce(List<Rollout> running) {
     for (Rollout job : running) {
       Services.ServiceSpec spec = job.service().spec();
       if (announced.add(spec.name())) {
-        boolean global = spec.mode() != null && spec.mode().globalJob() != null;
+
         session
             .err()
             .println(
                 "Waiting for the running job %s, on which other services depend. If it is safe to interrupt, stop it with `meshctl service %s`"
                     .formatted(
-                        spec.name(), global ? "rm " + spec.name() : "scale " + spec.name() + "=0"));
+                        spec.name(),
+                        isGlobal(job) ? "rm " + spec.name() : "scale " + spec.name() + "=0"));
       }
     }
     return running.stream().map(job -> job.service().spec().name()).toList();

@@ -194,11 +194,14 @@ public final class StackDeploy extends CliCommand {
       plan.printDryRun();
       return 0;
     }
-    String id = session().clock().now().toEpochMilli() + "-" + Long.toHexString(begunNanos);
+
     turn.begin();
     DeployRun run = new DeployRun(session(), argument(0), quiet, detach, timeout);
-    DeployStages stages = run.stages(plan, run.prepare(plan, begunNanos), deployed, id);
-    stages.whenAllSent(() -> turn.end(id, plan.dependencies().keySet()));
+    RunningJobs jobs = run.prepare(plan, begunNanos);
+    String id =
+        turn.announce(
+            session().clock().now().toEpochMilli() + "-" + Long.toHexString(begunNanos), plan);
+    DeployStages stages = run.stages(plan, jobs, deployed, id);
     StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, quiet);
     try {
       watch.await(timeout, begunNanos);
@@ -215,7 +218,8 @@ public final class StackDeploy extends CliCommand {
         throw new Failure(cause);
       }
       session().err().println(cause);
-      throw new Failure(new DeployUndo(run).afterFailure(id));
+      throw new Failure(
+          new DeployUndo(run).afterFailure(service -> deployed.hasChanged(service, id)));
     }
     plan.finish();
     if (!detach) {

@@ -45,9 +45,7 @@ public final class StackRollback extends CliCommand {
       throw new Failure("--timeout must not be negative");
     }
     DeployTurn turn = DeployTurn.take(api(), argument(0));
-    if (!dryRun) {
-      turn.begin(); // so that no deploy changes the stack after it was read
-    }
+
     new DeployUndo(new DeployRun(session(), argument(0), quiet, detach, timeout))
         .last(turn, dryRun);
     return 0;

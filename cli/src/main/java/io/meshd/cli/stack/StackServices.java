@@ -21,14 +21,19 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A stack's services at one time, for {@code stack stop}, {@code start} and {@code logs}.
+ * A stack's services at one time.
  *
  * @param all by name
  */
 record StackServices(ApiClient api, String stack, Map<String, Services.Service> all) {
   static StackServices read(ApiClient api, String stack) {
+    return read(api, stack, "");
+  }
+
+  /** {@code query}: of the list of services, with its question mark. */
+  static StackServices read(ApiClient api, String stack, String query) {
     Map<String, Services.Service> all = new TreeMap<>();
-    api.list(Paths.SERVICES, filter(stack), Services.Service[].class)
+    api.list(Paths.SERVICES + query, filter(stack), Services.Service[].class)
         .forEach(service -> all.put(service.spec().name(), service));
     return new StackServices(api, stack, all);
   }

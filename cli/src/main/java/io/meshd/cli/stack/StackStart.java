@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -104,27 +103,9 @@ public final class StackStart extends CliCommand {
     names.removeIf(services::isJob);
     Map<String, Map<String, StartCondition>> all = new LinkedHashMap<>();
     for (List<String> group : order.dependentsFirst(names).reversed()) {
-      group.forEach(name -> all.put(name, conditions(name, services, order)));
+      group.forEach(name -> all.put(name, new StartConditions(order, services::isJob).of(name)));
     }
     return all;
-  }
-
-  /** In place of a job, which does not run again, a service waits for what that job needs. */
-  private static Map<String, StartCondition> conditions(
-      String name, StackServices services, ServiceOrder order) {
-    Services.ServiceSpec spec = services.get(name).spec();
-    Map<String, StartCondition> targets = new TreeMap<>();
-    for (String target : order.direct(name).stream().filter(order.needs(name)::contains).toList()) {
-      StartCondition own =
-          new StartCondition(
-              !ComposeLabels.names(spec, ComposeLabels.OPTIONAL).contains(target),
-              ComposeLabels.names(spec, ComposeLabels.ONLY_STARTED).contains(target));
-      (services.isJob(target) ? conditions(target, services, order) : Map.of(target, own))
-          .forEach(
-              (one, condition) ->
-                  targets.merge(one, condition, (old, next) -> old.needsReadiness() ? old : next));
-    }
-    return targets;
   }
 
   private static void refuseMigration(Services.ServiceSpec spec) {

@@ -44,7 +44,7 @@ final class StackWatch {
   private static final Duration QUICK_POLLS_FOR = Duration.ofSeconds(10);
 
   private static final String UNHEALTHY_HINT =
-      "\nAn unhealthy task runs on, as under Compose. If it is only slow to start, deploy again once it is healthy.";
+      "\nAn unhealthy task runs on, as under Compose. If it is only slow to start, repeat the command once it is healthy.";
 
   private final Session session;
   private final WaitClock clock;
@@ -275,11 +275,11 @@ final class StackWatch {
     }
     failures.keySet().forEach(stages::releaseFailed);
     own()
-        .filter(one -> one.rollout.hasStarted())
+        .filter(one -> one.rollout.hasStarted(ofRollback))
         .map(Watched::name)
         .forEach(stages::releaseStarted);
     own()
-        .filter(one -> one.is(Rollout.State.DONE) || one.rollout.isReady())
+        .filter(one -> one.is(Rollout.State.DONE) || one.rollout.isReady(ofRollback))
         .map(Watched::name)
         .forEach(stages::release);
     return stages.allSent() && own().allMatch(one -> one.is(Rollout.State.DONE));
@@ -288,7 +288,7 @@ final class StackWatch {
   private Watched requireUnchanged(String name) {
     Watched one = all.get(name);
     if (one == null) {
-      throw new Failure("service " + name + " was removed during the deploy");
+      throw new Failure("service " + name + " was removed during the " + subject());
     }
     Services.UpdateStatus update = one.rollout.service().updateStatus();
     // A rollback fails the deploy with its own cause.

@@ -40,7 +40,9 @@ final class UndoChoice {
     Deploys.Undo undo = undoOf(service);
     Services.ServiceSpec spec = undo.spec();
     boolean stopped = ComposeLabels.isStopped(service.spec());
-    if (service.jobStatus() != null || (rollout.runsOnce() && !stopped)) {
+    // How the new version has ended does not tell whether the old one was meant to keep running.
+    boolean once = Objects.requireNonNullElse(undo.ranOnce(), rollout.runsOnce() && !stopped);
+    if (service.jobStatus() != null || once) {
       leave(name, "a rollback would run it again");
     } else if (undo.since() == Since.EDITED) {
       edited.add(name);
@@ -74,11 +76,11 @@ final class UndoChoice {
       return stored;
     }
     if (deploy.current()) {
-      return new Deploys.Undo(Since.DEPLOYED, false, service.previousSpec());
+      return new Deploys.Undo(Since.DEPLOYED, null, service.previousSpec());
     }
     return update != null && update.rollback()
-        ? new Deploys.Undo(Since.UNDONE, false, service.spec())
-        : new Deploys.Undo(Since.EDITED, false, null);
+        ? new Deploys.Undo(Since.UNDONE, null, service.spec())
+        : new Deploys.Undo(Since.EDITED, null, null);
   }
 
   private static boolean isStoppedByUser(Rollout rollout) {

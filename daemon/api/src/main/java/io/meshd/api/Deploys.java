@@ -2,7 +2,6 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +17,8 @@ public final class Deploys {
   /** {@code POST} without a body. */
   public static final String BEGIN = Paths.DEPLOYS + "/begin";
 
-  /** {@code POST} of an {@link End}, with the parameter {@code deploy}. */
-  public static final String END = Paths.DEPLOYS + "/end";
+  /** {@code POST} of a {@link Release}, with the parameter {@code deploy}: an {@link Id}. */
+  public static final String RELEASE = Paths.DEPLOYS + "/release";
 
   /** Its value is the ticket's number, a space, and the stack's percent-encoded name. */
   public static final String HEADER = "X-Meshd-Deploy";
@@ -35,8 +34,18 @@ public final class Deploys {
   /** {@code number} is 0 while a manager is too old to store it. */
   public record Ticket(@JsonProperty("Number") long number) {}
 
-  /** {@code services}: the names of all that the deploy has sent. */
-  public record End(@JsonProperty("Services") List<String> services) {}
+  /**
+   * What a deploy is about to send.
+   *
+   * @param digest of the specs, as SHA-256 in hex
+   * @param changes whether it will do more than scale, restart or start services. The deploy before
+   *     it can then no longer be undone, unless it had the same digest
+   */
+  public record Release(
+      @JsonProperty("Digest") String digest, @JsonProperty("Changes") boolean changes) {}
+
+  /** The ID that the deploy's calls are to carry. A repetition gets that of its first attempt. */
+  public record Id(@JsonProperty("ID") String id) {}
 
   /** What has become of a service since its last deploy. */
   public enum Since {
@@ -48,17 +57,17 @@ public final class Deploys {
     EDITED,
     /** That deploy has created it, or it is a job. */
     CREATED,
-    /** A later deploy has changed other services of its stack. */
+    /** A deploy of another release has begun, and has not changed it. */
     OUTDATED
   }
 
   /**
-   * @param unfinished whether that deploy has not sent all its services
+   * @param ranOnce whether the tasks before that deploy had completed for good; null if unknown
    * @param spec the spec that a rollback leaves, if the service is deployed or undone
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Undo(
       @JsonProperty("Since") Since since,
-      @JsonProperty("Unfinished") boolean unfinished,
+      @JsonProperty("RanOnce") @Nullable Boolean ranOnce,
       @JsonProperty("Spec") Services.@Nullable ServiceSpec spec) {}
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param ingressSource true once its ports follow {@link IngressSource}; null before, as 0.8 stores
  *     them
  * @param keptAddresses null unless it is a plain Compose service without virtual IPs
- * @param deployTicket of the newest deploy or rollback of its stack, which alone may still write
+ * @param stackTurn null until a deploy or rollback of its stack has had a ticket
  */
 public record ServiceRecord(
     String id,
@@ -59,7 +59,7 @@ public record ServiceRecord(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean ingressSource,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DeployMark deploy,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable KeptAddresses keptAddresses,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long deployTicket) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable StackTurn stackTurn) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -102,7 +102,7 @@ public record ServiceRecord(
   public ServiceRecord withoutBookkeeping() {
     Edit edit = new Edit();
     edit.deploy = null;
-    edit.deployTicket = null;
+    edit.stackTurn = null;
     edit.volumeHomes = null;
     edit.imagePulls = null;
     edit.slotMoves = null;
@@ -119,11 +119,8 @@ public record ServiceRecord(
     return new UndoPoint(
         previousSpec != null && stopped ? previousSpec.withReplicas(replicas) : previousSpec,
         previousRegistryAuth,
-        UndoPoint.Phase.LAST,
-        replicas,
-        false,
-        false,
-        false);
+        null,
+        replicas);
   }
 
   /** The spec from which {@code stack rollback} would restore the service, or null. */
@@ -311,7 +308,7 @@ public record ServiceRecord(
     public @Nullable DeployMark deploy = ServiceRecord.this.deploy;
     public @Nullable KeptAddresses keptAddresses = ServiceRecord.this.keptAddresses;
 
-    public @Nullable Long deployTicket = ServiceRecord.this.deployTicket;
+    public @Nullable StackTurn stackTurn = ServiceRecord.this.stackTurn;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -343,7 +340,7 @@ public record ServiceRecord(
           ingressSource,
           deploy,
           keptAddresses,
-          deployTicket);
+          stackTurn);
     }
   }
 

@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
  * What {@code stack rollback} needs to undo a service's last deploy. Only managers have it.
  *
  * @param spec the spec before the deploy. Null if the deploy has created the service, for a job,
- *     and in the phase {@code EARLIER}
+ *     and once the point is outdated
  * @param registryAuth the login of that spec
+ * @param ranOnce whether that spec's tasks had completed for good; null if it is not known
+ * @param outdated whether a deploy of another release has begun since
  * @param replicas the count that the service's file gives
  * @param scaled whether somebody has set another count since
  * @param newLogin whether somebody has set another login since
@@ -19,28 +21,28 @@ import org.jspecify.annotations.Nullable;
 public record UndoPoint(
     Services.@Nullable ServiceSpec spec,
     @Nullable RegistryAuth registryAuth,
-    Phase phase,
+    @Nullable Boolean ranOnce,
+    boolean outdated,
     long replicas,
     boolean scaled,
     boolean newLogin,
     boolean edited) {
 
-  /** The place of the deploy among those of its stack. */
-  public enum Phase {
-    /** It has not sent all its services. A deploy that completes it takes over its changes. */
-    UNFINISHED,
-    LAST,
-    /** A later deploy has changed other services, so this one can no longer be undone. */
-    EARLIER
+  /** The point of a deploy that has just sent that many replicas. */
+  public UndoPoint(
+      Services.@Nullable ServiceSpec spec,
+      @Nullable RegistryAuth registryAuth,
+      @Nullable Boolean ranOnce,
+      long replicas) {
+    this(spec, registryAuth, ranOnce, false, replicas, false, false, false);
   }
 
-  public UndoPoint in(Phase next) {
-    return next == Phase.EARLIER
-        ? new UndoPoint(null, null, next, replicas, scaled, newLogin, edited)
-        : new UndoPoint(spec, registryAuth, next, replicas, scaled, newLogin, edited);
+  public UndoPoint asOutdated() {
+    return new UndoPoint(null, null, null, true, replicas, false, false, false);
   }
 
   public UndoPoint with(Services.ServiceSpec other) {
-    return new UndoPoint(other, registryAuth, phase, replicas, scaled, newLogin, edited);
+    return new UndoPoint(
+        other, registryAuth, ranOnce, outdated, replicas, scaled, newLogin, edited);
   }
 }

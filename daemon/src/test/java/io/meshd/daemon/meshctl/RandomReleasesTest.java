@@ -49,7 +49,9 @@ class RandomReleasesTest extends ComposeOnSimulation {
   private final Set<String> edited = new HashSet<>();
   private final Map<String, Long> scaled = new HashMap<>();
   private final Set<String> undone = new HashSet<>();
-  private boolean unfinished;
+
+  /** The files of the last deploy; empty once it is undone. */
+  private Map<String, Integer> lastFile = Map.of();
 
   /** When each running attempt of the migration was first seen. */
   private final Map<String, Instant> attempts = new HashMap<>();
@@ -152,9 +154,13 @@ class RandomReleasesTest extends ComposeOnSimulation {
   private void release(String flags) {
     Map<String, Integer> before = new HashMap<>();
     SERVICES.forEach(name -> before.put(name, version(name)));
-    int migration = version("migrate");
+
     Set<String> labelled = new HashSet<>(SERVICES);
     labelled.removeIf(name -> !hasEdit(name));
+    boolean differs =
+        !labelled.isEmpty()
+            || spec("s_migrate").at("/Mode/ReplicatedJob/TotalCompletions").asLong(1) == 0
+            || file.keySet().stream().anyMatch(name -> file.getOrDefault(name, 0) != version(name));
     MeshctlResult result = send(flags);
     assertTrue(result.exitCode() == 0 || !flags.isEmpty(), result::toString);
     before
@@ -162,21 +168,16 @@ class RandomReleasesTest extends ComposeOnSimulation {
         .removeIf(
             name ->
                 before.get(name) == version(name) && !(labelled.contains(name) && !hasEdit(name)));
-    boolean sentAll = !result.err().contains("held back");
-    if (!before.isEmpty() || migration != version("migrate")) {
-      // A deploy that completes an interrupted one is the same release.
-      boolean overwrites =
-          before.keySet().stream()
-              .anyMatch(name -> undo.containsKey(name) && !edited.contains(name));
-      if (!unfinished || overwrites) {
-        undo.clear();
-      }
-      undo.putAll(before);
-      before.keySet().forEach(edited::remove);
-      before.keySet().forEach(undone::remove);
-      unfinished = true;
+    boolean repeats = file.equals(lastFile);
+    if (!repeats && differs) {
+      undo.clear();
     }
-    unfinished &= !sentAll;
+    lastFile = Map.copyOf(file);
+    // A repetition that overwrites an edit leaves that service's rollback to a person.
+    before.keySet().removeIf(name -> repeats && undo.containsKey(name));
+    undo.putAll(before);
+    before.keySet().forEach(edited::remove);
+    before.keySet().forEach(undone::remove);
     scaled.entrySet().removeIf(one -> before.containsKey(one.getKey()));
     scaled.entrySet().removeIf(one -> one.getValue() != replicas(one.getKey()));
     if (result.exitCode() == 0) {
@@ -195,7 +196,9 @@ class RandomReleasesTest extends ComposeOnSimulation {
       }
     }
     MeshctlResult result = command("stack rollback s");
-    unfinished = false;
+    if (!edited.containsAll(undo.keySet())) {
+      lastFile = Map.of();
+    }
     SERVICES.forEach(name -> assertEquals(expected.get(name), version(name), name));
     stopped.forEach(name -> assertTrue(isStopped(name) && result.err().contains(name), name));
     scaled.forEach((name, count) -> assertEquals(count, replicas(name), name));

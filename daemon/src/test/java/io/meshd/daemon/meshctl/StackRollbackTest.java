@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
@@ -11,11 +12,15 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.view.NodeSecrets;
+import io.meshd.daemon.tasks.reconcile.NeededImages;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -175,7 +180,7 @@ class StackRollbackTest extends ComposeOnSimulation {
   @Test
   void projectIsRestoredInTheOrderOfDependsOnAlsoThroughAnUnchangedService() {
     String project =
-        "{db: {command: [%s, start=20s]}, cache: {depends_on: {db: {}}}, app: {command: [%1$s], depends_on: {cache: {}}}}";
+        "{db: {command: [%s, start=20s]}, cache: {depends_on: {db: {condition: service_healthy}}}, app: {command: [%1$s], depends_on: {cache: {}}}}";
     compose(project.formatted("v1")).orFail();
     compose(project.formatted("v2")).orFail();
     after(15, () -> assertEquals(List.of("v2"), runningScripts("s_app")));
@@ -218,13 +223,39 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
+  void managersKeepTheOlderConfigAndImageAndWorkersGetNoneOfThatSpec() {
+    for (String digit : List.of("1", "2")) {
+      String id = "sha256:" + digit.repeat(64);
+      images = reference -> Map.of("Id", reference.startsWith("sha256:") ? reference : id);
+      composeWith(
+              "configs: {key: {name: s_key, content: text%s}}".formatted(digit),
+              "web: {environment: {PASSWORD: hunter%s}, configs: [{source: key}]}".formatted(digit))
+          .orFail();
+    }
+    meshctl("service update --force s_web");
+    pass(60);
+    Set<String> kept = new HashSet<>();
+    NeededImages needed = new NeededImages("n1", kept::addAll);
+    needed.onCurrent(0);
+    needed.onState(machine.state());
+    assertTrue(kept.contains("sha256:" + "1".repeat(64)), kept::toString);
+    assertTrue(machine.state().services().toString().contains("hunter1"));
+    assertFalse(NodeSecrets.of(machine.state(), "n2").services().toString().contains("hunter"));
+
+    meshctl("stack rollback s");
+
+    String config = spec("s_web").at("/TaskTemplate/ContainerSpec/Configs/0/ConfigID").asText();
+    assertTrue(meshctl("config inspect --pretty " + config).contains("text1"));
+  }
+
+  @Test
   void earlierDeployKeepsNoSpecAndIsNeverUndone() {
     givenTwoVersions();
     givenStack(WEB.formatted("v2", 1) + "\nadded: {}");
     assertNull(machine.service("s_web").specBeforeDeploy());
     run("stack rollback s").assertPrints("s_added stays as it is", "nothing to roll back");
     meshctl("service rm s_added");
-    run("stack rollback s").assertFails("deploy the older file");
+    run("stack rollback s").assertPrints("nothing to roll back");
     assertEquals(List.of("v2"), runningScripts("s_web"));
   }
 
@@ -252,6 +283,70 @@ class StackRollbackTest extends ComposeOnSimulation {
     assertEquals(database, running("s_db"));
     after(5, () -> meshctl("service scale -d s_migrate=0"));
     deploy(file).assertPrints("is deployed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "service rollback s_a, 0, v1",
+    "service rm s_a, 0, v2",
+    "service update --env-add DEBUG=1 s_a, 1, v2"
+  })
+  void deployThatIsRepeatedAfterAChangeByHandIsStillOneRelease(String command, int code, String a) {
+    String file = "{a: {Script: %s}, b: {Script: %1$s}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl(command);
+    givenStack(file.formatted("v2"));
+    MeshctlResult result = run("stack rollback s");
+    assertEquals(code, result.exitCode(), result::toString);
+    assertEquals(List.of(a), runningScripts("s_a"));
+    assertEquals(List.of("v1"), runningScripts("s_b"));
+  }
+
+  @Test
+  void failedRepetitionDoesNotUndoTheDeployThatItRepeats() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    givenStack(RELEASE.formatted("run=1s", "v2", "v1"));
+    scriptNewTasks("exit=1");
+    deploy(RELEASE.formatted("run=1s", "v2", "v1"), "--rollback-on-failure")
+        .assertFails("no further service was rolled back");
+    assertEquals(List.of("v2"), runningScripts("s_api"));
+  }
+
+  @Test
+  void deployThatFailedBeforeItsFirstChangeLeavesNothingToUndo() {
+    String project =
+        "{migrate: {command: [run=30s]}, app: {command: [%s], depends_on: {migrate: {condition: service_completed_successfully}}}}";
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("v2")).orFail();
+    compose(project.formatted("v3"), "--timeout 10s").assertFails("held back");
+    MeshctlResult result = run("stack rollback s");
+    result.assertPrints("nothing to roll back");
+    assertTrue(result.err().contains("s_app stays stopped"), result::toString);
+    assertEquals("v2", spec("s_app").at("/TaskTemplate/ContainerSpec/Args/0").asText());
+  }
+
+  @Test
+  void migrationThatWaitsForABrokenDatabaseDoesNotRunOnTheRestoredOne() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    deploy(RELEASE.formatted("v2 run=100s", "v2", "start=never"), "--timeout 30s")
+        .assertFails("held back");
+    MeshctlResult result = run("stack rollback s");
+    result.orFail();
+    assertTrue(result.err().contains("s_migrate has not finished, and is cancelled"), result.err());
+    pass(30);
+    assertEquals(List.of(), running("s_migrate"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"v1, run=10s, v1", "run=10s, v2 run=10s exit=1, ''"})
+  void oldVersionDecidesWhetherAServiceRunsOnlyOnce(String old, String bad, String after) {
+    compose("app: {command: [%s]}".formatted(old)).orFail();
+    pass(30);
+    compose("app: {command: [%s]}".formatted(bad)).orFail();
+    pass(30);
+    meshctl("stack rollback s");
+    assertEquals(after, String.join(" ", runningScripts("s_app")));
   }
 
   @Test

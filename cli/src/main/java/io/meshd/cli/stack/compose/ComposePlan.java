@@ -456,6 +456,16 @@ public final class ComposePlan implements DeployPlan {
   }
 
   @Override
+  public Collection<JsonNode> specs() {
+    return services.values().stream().<JsonNode>map(service -> service.spec).toList();
+  }
+
+  @Override
+  public boolean changesRelease() {
+    return Objects.requireNonNull(check).changesRelease();
+  }
+
+  @Override
   public boolean replaces(String name) {
     PlannedService service = named(name);
     JsonNode now = service.isJob() ? stack.readAgain(name) : null;

@@ -252,6 +252,16 @@ public final class StackFilePlan implements DeployPlan {
   }
 
   @Override
+  public Collection<JsonNode> specs() {
+    return services.values().stream().map(ClientRequest::body).toList();
+  }
+
+  @Override
+  public boolean changesRelease() {
+    return check != null && check.changesRelease();
+  }
+
+  @Override
   public boolean replaces(String name) {
     ClientRequest write = Objects.requireNonNull(services.get(name));
     if (check == null || write.creates()) {

@@ -1,5 +1,6 @@
 package io.meshd.cli.stack.plan;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import java.util.Collection;
 import java.util.List;
@@ -32,6 +33,16 @@ public interface DeployPlan {
   /** The names of the services that the plan removes. */
   default Collection<String> pruned() {
     return List.of();
+  }
+
+  /** The specs that a deploy is to send, after {@link #prepare}. */
+  default Collection<JsonNode> specs() {
+    return List.of();
+  }
+
+  /** Whether a deploy does more than scale, restart or start its services. */
+  default boolean changesRelease() {
+    return false;
   }
 
   /** Whether sending replaces the service's tasks; for a job, whether it changes the job. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.http.ApiClient;
 import java.io.PrintStream;
 import java.util.Base64;
@@ -71,6 +72,23 @@ public final class PlanCheck {
   /** Whether that call is an update that leaves the spec as it is. */
   public boolean changesNothing(String id) {
     return change(id).filter(change -> change.fields().isEmpty()).isPresent();
+  }
+
+  /** See {@link DeployPlan#changesRelease}. */
+  public boolean changesRelease() {
+    return calls.stream()
+        .filter(call -> call.path().startsWith(Paths.SERVICES))
+        .anyMatch(
+            call ->
+                change(call.id())
+                    .filter(
+                        change -> change.fields().stream().allMatch(PlanCheck::isOutsideRelease))
+                    .isEmpty());
+  }
+
+  private static boolean isOutsideRelease(DryRuns.Field field) {
+    return List.of("TaskTemplate.ForceUpdate", "Mode.Replicated.Replicas").contains(field.path())
+        || ComposeLabels.OUTSIDE_RELEASES.contains(field.path().replaceFirst("^Labels[.]", ""));
   }
 
   private Optional<DryRuns.Change> change(String id) {

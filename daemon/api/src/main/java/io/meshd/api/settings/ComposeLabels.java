@@ -86,6 +86,10 @@ public final class ComposeLabels {
    */
   public static final String CONVERTED = "meshd.compose.converted.";
 
+  /** The labels that are part of no release: they say how a service is stopped, started or sent. */
+  public static final List<String> OUTSIDE_RELEASES =
+      List.of(STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED);
+
   private ComposeLabels() {}
 
   /** Whether the service belongs to a project, but has Swarm's life cycle. */

@@ -83,7 +83,7 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.ForgetVolumes c ->
           named("forget-volumes", "node", before.nodes(), NodeRecord::hostname, c.nodeId());
       case Command.BeginDeploy c -> new Change("begin-deploy", "stack", c.stack(), "");
-      case Command.EndDeploy c -> new Change("end-deploy", "stack", c.stack(), "");
+      case Command.AnnounceRelease c -> new Change("announce-release", "stack", c.stack(), "");
       case Command.RequestPulls c -> service("report", before, c.serviceId());
       case Command.ReportPull c -> service("report", before, c.result().serviceId());
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());

@@ -145,7 +145,7 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
     }
     DeployTicket ticket = DeployTicket.of(exchange);
     if (ticket != null) {
-      ticket.requireNewest(proposer.state());
+      ticket.requireNewest(proposer.state(), clock.instant());
     }
     if (onlyReads(exchange)) {
       handler.handle(exchange, proposer);

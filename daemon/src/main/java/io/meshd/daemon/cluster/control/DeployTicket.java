@@ -5,8 +5,11 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.StackTurn;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -41,12 +44,18 @@ public record DeployTicket(long number, String stack) {
   public static long newest(ClusterState state, String stack) {
     return state.services().values().stream()
         .filter(service -> stack.equals(ServiceSpecs.stack(service.spec())))
-        .flatMap(service -> Stream.ofNullable(service.deployTicket()))
+        .flatMap(service -> Stream.ofNullable(service.stackTurn()))
+        .map(StackTurn::ticket)
         .reduce(0L, Long::max);
   }
 
-  void requireNewest(ClusterState state) {
-    if (newest(state, stack) > number) {
+  /** A ticket far beyond any that a leader has issued would use up the numbers. */
+  void requireNewest(ClusterState state, Instant now) {
+    long newest = newest(state, stack);
+    if (number - Math.max(newest, now.toEpochMilli()) > Duration.ofDays(36_500).toMillis()) {
+      throw new ApiException(400, "no leader has issued the ticket " + number);
+    }
+    if (newest > number) {
       throw new ApiException(
           Deploys.SUPERSEDED,
           "a newer deploy or rollback of stack %s has superseded this one, which changes nothing more and undoes nothing"

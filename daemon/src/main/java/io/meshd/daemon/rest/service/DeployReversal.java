@@ -20,7 +20,6 @@ import io.meshd.daemon.state.check.ServiceSpecCheck;
 import io.meshd.daemon.state.format.Command;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,27 +27,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides which updates leave a service's release as it is, and what undoes its last deploy. */
 final class DeployReversal {
-  /** The labels that are part of no release: they say how a service is stopped, started or sent. */
-  private static final List<String> PASSING =
-      List.of(
-          ComposeLabels.STOPPED,
-          ComposeLabels.STOPPED_FOR,
-          ComposeLabels.START,
-          ComposeLabels.DIRECTORY,
-          ComposeLabels.AWAITED,
-          ComposeLabels.OPTIONAL,
-          ComposeLabels.ONLY_STARTED);
 
   private DeployReversal() {}
 
   /** The value for an update's command. {@code undoes}: whether the spec is {@link #spec}. */
   static Command.@Nullable Release classify(
-      ServiceRecord service, ServiceSpec spec, boolean undoes, ClusterState state) {
+      ServiceRecord service,
+      ServiceSpec spec,
+      boolean undoes,
+      @Nullable String deploy,
+      ClusterState state) {
     if (CommandFormat.agreed(state) < CommandFormat.UNDO_POINTS) {
       return null;
     }
     if (undoes) {
       return Command.Release.UNDONE;
+    }
+    // A repeated deploy that overwrites an edit must not make the edited spec the one to restore.
+    Deploys.Undo undo =
+        service.deploy() != null && service.deploy().id().equals(deploy) ? describe(service) : null;
+    if (undo != null && (undo.since() == Since.EDITED || undo.since() == Since.CREATED)) {
+      return Command.Release.SAME;
     }
     ServiceSpec unforced =
         spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(forced(service)));
@@ -68,20 +67,18 @@ final class DeployReversal {
     if (undo == null) {
       return null;
     }
-    boolean unfinished = undo.phase() == UndoPoint.Phase.UNFINISHED;
     ServiceSpec before = undo.spec();
     if (before == null) {
-      boolean earlier = undo.phase() == UndoPoint.Phase.EARLIER;
-      return new Deploys.Undo(earlier ? Since.OUTDATED : Since.CREATED, unfinished, null);
+      return new Deploys.Undo(undo.outdated() ? Since.OUTDATED : Since.CREATED, null, null);
     }
     boolean back = sameRelease(before, service.spec());
     if (undo.edited() && !back) {
-      return new Deploys.Undo(Since.EDITED, unfinished, null);
+      return new Deploys.Undo(Since.EDITED, undo.ranOnce(), null);
     }
     ServiceSpec spec = restored(service, undo, before);
     boolean done = back && ServiceSpecs.replicas(spec) == ServiceSpecs.replicas(service.spec());
     return new Deploys.Undo(
-        done ? Since.UNDONE : Since.DEPLOYED, unfinished, ServiceView.completed(spec));
+        done ? Since.UNDONE : Since.DEPLOYED, undo.ranOnce(), ServiceView.completed(spec));
   }
 
   /** The spec that undoes the last deploy. It is refused if that would also undo an edit. */
@@ -121,11 +118,11 @@ final class DeployReversal {
   private static ServiceSpec restored(ServiceRecord service, UndoPoint undo, ServiceSpec before) {
     ServiceSpec now = service.spec();
     Map<String, String> labels = new LinkedHashMap<>(labels(before));
-    labels.keySet().removeAll(PASSING);
+    labels.keySet().removeAll(ComposeLabels.OUTSIDE_RELEASES);
     labels(now)
         .forEach(
             (key, value) -> {
-              if (PASSING.contains(key)) {
+              if (ComposeLabels.OUTSIDE_RELEASES.contains(key)) {
                 labels.put(key, value);
               }
             });
@@ -159,7 +156,7 @@ final class DeployReversal {
     ObjectNode tree =
         Json.MAPPER.valueToTree(
             ServiceView.withDefaults(ServiceView.completed(spec.withReplicas(1))));
-    tree.withObject("/Labels").remove(PASSING);
+    tree.withObject("/Labels").remove(ComposeLabels.OUTSIDE_RELEASES);
     return CanonicalTaskTemplate.ofFields(tree.without("TaskTemplate"));
   }
 

@@ -10,7 +10,6 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.format.Command;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -26,7 +25,7 @@ final class DeployRoutes {
   void addTo(Routes routes) {
     cluster.add(routes, "GET", Deploys.TICKET, this::ticket);
     cluster.add(routes, "POST", Deploys.BEGIN, this::begin);
-    cluster.add(routes, "POST", Deploys.END, this::end);
+    cluster.add(routes, "POST", Deploys.RELEASE, this::release);
   }
 
   /**
@@ -50,15 +49,22 @@ final class DeployRoutes {
     exchange.respond(200, null);
   }
 
-  private void end(Exchange exchange, Proposer proposer) {
-    String stack = required(exchange).stack();
+  private void release(Exchange exchange, Proposer proposer) {
+    DeployTicket ticket = required(exchange);
     String deploy = ServiceRoutes.deploy(exchange, proposer.state());
-    List<String> sent = exchange.json(Deploys.End.class).services();
-    if (deploy == null || sent == null || sent.contains(null)) {
-      throw new ApiException(400, "this call needs a deploy's ID, and the names of its services");
+    Deploys.Release release = exchange.json(Deploys.Release.class);
+    if (deploy == null || !String.valueOf(release.digest()).matches("[0-9a-f]{64}")) {
+      throw new ApiException(400, "this call needs a deploy's ID, and a SHA-256 digest in hex");
     }
-    ClusterAccess.propose(proposer, new Command.EndDeploy(cluster.now(), stack, deploy, sent));
-    exchange.respond(200, null);
+    Command command =
+        new Command.AnnounceRelease(
+            cluster.now(),
+            ticket.stack(),
+            ticket.number(),
+            deploy,
+            release.digest(),
+            release.changes());
+    exchange.respond(200, new Deploys.Id(ClusterAccess.propose(proposer, command)));
   }
 
   private static DeployTicket required(Exchange exchange) {

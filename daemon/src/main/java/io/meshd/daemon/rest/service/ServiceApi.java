@@ -57,15 +57,13 @@ public final class ServiceApi {
   }
 
   /** The handler that updates a service in a dry run, whose versions no client must get. */
-  public ClusterAccess.OnLeader updateService(Ids ids) {
-    return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
-        ::updateByName;
+  public ClusterAccess.OnLeader updateService() {
+    return new ServiceUpdates(cluster, survey, new SpecVersions(), ownEngineAnswers)::updateByName;
   }
 
   /** The handler that undoes a service's last deploy in a dry run. */
-  public ClusterAccess.OnLeader undoService(Ids ids) {
-    return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
-        ::undoByName;
+  public ClusterAccess.OnLeader undoService() {
+    return new ServiceUpdates(cluster, survey, new SpecVersions(), ownEngineAnswers)::undoByName;
   }
 
   /** The handler that updates a secret or a config in a dry run. */

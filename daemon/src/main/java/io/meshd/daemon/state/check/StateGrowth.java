@@ -225,7 +225,7 @@ public final class StateGrowth {
       // These replace a short value, or remove.
       case Command.SetNodeStatus _,
           Command.BeginDeploy _,
-          Command.EndDeploy _,
+          Command.AnnounceRelease _,
           Command.BeginTerm _,
           Command.SetDefaultPolicy _,
           Command.SetUpdateStatus _,

@@ -89,7 +89,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.EndMove.class, name = "end-move"),
   @JsonSubTypes.Type(value = Command.ForgetVolumes.class, name = "forget-volumes"),
   @JsonSubTypes.Type(value = Command.BeginDeploy.class, name = "begin-deploy"),
-  @JsonSubTypes.Type(value = Command.EndDeploy.class, name = "end-deploy"),
+  @JsonSubTypes.Type(value = Command.AnnounceRelease.class, name = "announce-release"),
   @JsonSubTypes.Type(value = Command.CreateOneOff.class, name = "create-one-off"),
 })
 public sealed interface Command {
@@ -382,7 +382,7 @@ public sealed interface Command {
    * the same spec in many ways.
    */
   enum Release {
-    /** It at most scales, restarts, stops or starts the service. */
+    /** It at most scales, restarts, stops or starts the service, or repeats its last deploy. */
     SAME,
     /** It undoes the last deploy. */
     UNDONE
@@ -397,10 +397,11 @@ public sealed interface Command {
   }
 
   /**
-   * A deploy has sent all its {@code services}, by their names. What an unfinished deploy has
-   * changed in these now counts as its own.
+   * A deploy is about to send its services, whose specs have this {@code digest}. {@code changes}:
+   * whether it will do more than scale, restart or start them.
    */
-  record EndDeploy(String at, String stack, String deploy, List<String> services)
+  record AnnounceRelease(
+      String at, String stack, long ticket, String deploy, String digest, boolean changes)
       implements Command {
     @Override
     public int format() {

@@ -1,17 +1,24 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.RestartCondition;
+import io.meshd.api.Services;
 import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.TaskExits;
+import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.StackTurn;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.UndoPoint;
-import io.meshd.daemon.state.UndoPoint.Phase;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,44 +31,46 @@ final class DeployTransitions {
   static String begin(Draft draft, Command.BeginDeploy command) {
     for (ServiceRecord service : servicesOf(draft, command.stack())) {
       ServiceRecord.Edit edit = service.new Edit();
-      edit.deployTicket = ticket(service, command.ticket());
+      edit.stackTurn = turn(service, command.ticket());
       draft.services = draft.services.plus(service.id(), edit.build());
     }
     return "";
   }
 
-  /** The service's ticket after a command that has this one, or none. */
-  static @Nullable Long ticket(ServiceRecord service, @Nullable Long ticket) {
-    Long stored = service.deployTicket();
-    if (ticket != null && stored != null && stored > ticket) {
+  /** Returns the deploy's ID, which for a repetition is that of the first attempt. */
+  static String announce(Draft draft, Command.AnnounceRelease command) {
+    List<ServiceRecord> services = servicesOf(draft, command.stack());
+    List<StackTurn> known =
+        services.stream()
+            .flatMap(service -> Stream.ofNullable(turn(service, command.ticket())))
+            .filter(turn -> turn.deploy() != null)
+            .distinct()
+            .toList();
+    if (known.size() == 1 && command.digest().equals(known.getFirst().digest())) {
+      return Objects.requireNonNull(known.getFirst().deploy());
+    }
+    for (ServiceRecord service : services) {
+      ServiceRecord.Edit edit = service.new Edit();
+      edit.stackTurn = new StackTurn(command.ticket(), command.deploy(), command.digest());
+      UndoPoint undo = service.undoPoint();
+      if (command.changes() && edit.deploy != null && undo != null) {
+        edit.deploy = edit.deploy.with(undo.asOutdated());
+      }
+      draft.services = draft.services.plus(service.id(), edit.build());
+    }
+    return command.deploy();
+  }
+
+  /** The service's turn after a command that has this ticket, or none. */
+  private static @Nullable StackTurn turn(ServiceRecord service, @Nullable Long ticket) {
+    StackTurn old = service.stackTurn();
+    if (ticket == null || old == null) {
+      return ticket == null ? old : new StackTurn(ticket, null, null);
+    }
+    if (old.ticket() > ticket) {
       throw Refusal.precondition("a newer deploy or rollback has superseded this one");
     }
-    return ticket == null ? stored : ticket;
-  }
-
-  static String end(Draft draft, Command.EndDeploy command) {
-    List<ServiceRecord> services = servicesOf(draft, command.stack());
-    boolean hasChanged = services.stream().anyMatch(one -> belongsTo(one, command));
-    for (ServiceRecord service : services) {
-      DeployMark mark = service.deploy();
-      UndoPoint undo = service.undoPoint();
-      if (mark != null && undo != null && belongsTo(service, command)) {
-        put(
-            draft,
-            service,
-            new DeployMark(command.deploy(), mark.version(), mark.current(), undo.in(Phase.LAST)));
-      } else if (mark != null && undo != null && hasChanged) {
-        put(draft, service, mark.with(undo.in(Phase.EARLIER)));
-      }
-    }
-    return "";
-  }
-
-  private static boolean belongsTo(ServiceRecord service, Command.EndDeploy command) {
-    DeployMark mark = service.deploy();
-    return mark != null
-        && (mark.id().equals(command.deploy())
-            || (isUnfinished(mark) && command.services().contains(service.name())));
+    return new StackTurn(ticket, old.deploy(), old.digest());
   }
 
   static @Nullable DeployMark ofNewService(Draft draft, Command.CreateService command) {
@@ -69,9 +78,7 @@ final class DeployTransitions {
     if (deploy == null) {
       return null;
     }
-    UndoPoint undo =
-        new UndoPoint(
-            null, null, phase(command.ticket()), replicas(command.spec()), false, false, false);
+    UndoPoint undo = new UndoPoint(null, null, null, ServiceSpecs.replicas(command.spec()));
     return new DeployMark(
         deploy, draft.version(), true, draft.means(CommandFormat.UNDO_POINTS) ? undo : null);
   }
@@ -79,107 +86,89 @@ final class DeployTransitions {
   /** Replaces the mark that {@link PreviousSpec} has set by the rules of meshd 0.9. */
   static void onUpdate(
       Draft draft, ServiceRecord old, ServiceRecord.Edit edit, Command.UpdateService command) {
+    StackTurn turn = turn(old, command.ticket());
+    boolean undoes = command.release() == Command.Release.UNDONE;
+    edit.stackTurn =
+        undoes && turn != null ? new StackTurn(turn.ticket(), turn.deploy(), null) : turn;
     DeployMark mark = old.deploy();
     UndoPoint undo = old.undoPoint();
-    long replicas = replicas(edit.spec);
-    long ofFile = undo == null ? replicas(old.spec()) : undo.replicas();
-    boolean rescaled = replicas != replicas(old.spec());
+    long replicas = ServiceSpecs.replicas(edit.spec);
+    long had = ServiceSpecs.replicas(old.spec());
     // The leader's rollback restores the previous spec, which is of the same release after scaling.
     boolean sameRelease =
         command.byUser()
             ? command.release() == Command.Release.SAME || edit.spec.equals(old.spec())
             : mark == null || !mark.current();
-    String deploy = command.deploy();
     // A repeated deploy may take back what was scaled or stopped, and is still no new release.
-    if (deploy != null && (!sameRelease || (rescaled && replicas != ofFile))) {
-      endUnfinished(draft, old, deploy);
-      edit.deploy = new DeployMark(deploy, draft.version(), true, before(old, edit.spec, command));
+    boolean newCount = replicas != had && (undo == null || replicas != undo.replicas());
+    String deploy = command.deploy();
+    if (deploy != null && (!sameRelease || newCount)) {
+      edit.deploy = new DeployMark(deploy, draft.version(), true, before(draft, old, replicas));
     } else if (mark == null || undo == null) {
       edit.deploy = mark;
     } else {
-      boolean undoes = command.release() == Command.Release.UNDONE;
-      boolean byPerson = command.byUser() && !undoes;
-      boolean loggedOut = byPerson && edit.registryAuth == null && old.registryAuth() != null;
-      ServiceSpec restored = undoes ? undo.spec() : null;
-      UndoPoint next =
-          new UndoPoint(
-              undo.spec(),
-              loggedOut ? null : undo.registryAuth(),
-              undoes ? Phase.LAST : undo.phase(),
-              deploy != null ? replicas : restored != null ? replicas(restored) : ofFile,
-              deploy != null
-                  ? undo.scaled() && replicas != ofFile
-                  : undo.scaled() || (byPerson && sameRelease && rescaled),
-              undo.newLogin()
-                  || (byPerson && !Objects.equals(edit.registryAuth, old.registryAuth())),
-              undo.edited() || !sameRelease);
+      UndoPoint next = followed(undo, old, edit, command, sameRelease);
       DeployMark kept = mark.equals(edit.deploy) ? mark : mark.overtaken();
       edit.deploy = kept.equals(mark) && next.equals(undo) ? mark : kept.with(next);
     }
   }
 
-  private static UndoPoint before(
-      ServiceRecord old, ServiceSpec deployed, Command.UpdateService command) {
+  /** The undo point after an update that brings no new release by a deploy. */
+  private static UndoPoint followed(
+      UndoPoint undo,
+      ServiceRecord old,
+      ServiceRecord.Edit edit,
+      Command.UpdateService command,
+      boolean sameRelease) {
+    long replicas = ServiceSpecs.replicas(edit.spec);
+    boolean undoes = command.release() == Command.Release.UNDONE;
+    boolean byPerson = command.byUser() && !undoes;
+    boolean newLogin = byPerson && !Objects.equals(edit.registryAuth, old.registryAuth());
+    boolean scales =
+        byPerson
+            && replicas != ServiceSpecs.replicas(old.spec())
+            && (sameRelease || command.rollback() == null);
+    ServiceSpec restored = undoes ? undo.spec() : null;
+    long ofFile = restored == null ? undo.replicas() : ServiceSpecs.replicas(restored);
+    boolean deploys = command.deploy() != null;
+    return new UndoPoint(
+        undo.spec(),
+        newLogin && edit.registryAuth == null ? null : undo.registryAuth(),
+        undo.ranOnce(),
+        undo.outdated(),
+        deploys ? replicas : ofFile,
+        deploys ? undo.scaled() && replicas != ofFile : undo.scaled() || scales,
+        undo.newLogin() || newLogin,
+        undo.edited() || !sameRelease);
+  }
+
+  private static UndoPoint before(Draft draft, ServiceRecord old, long replicas) {
     ServiceSpec spec = ComposeLabels.withoutStop(old.spec());
-    if (replicas(spec) == 0) {
+    if (ServiceSpecs.job(spec)) {
+      return new UndoPoint(null, null, null, replicas);
+    }
+    if (ServiceSpecs.replicas(spec) == 0) {
       // Somebody may have stopped the service for this deploy, so only a file's 0 is restored.
       UndoPoint earlier = old.undoPoint();
-      spec = spec.withReplicas(earlier == null ? replicas(deployed) : earlier.replicas());
+      spec = spec.withReplicas(earlier == null ? replicas : earlier.replicas());
     }
-    boolean job = ServiceSpecs.job(spec);
-    return new UndoPoint(
-        job ? null : spec,
-        job ? null : old.registryAuth(),
-        phase(command.ticket()),
-        replicas(deployed),
-        false,
-        false,
-        false);
+    Services.RestartPolicy restart = spec.taskTemplate().restartPolicy();
+    List<TaskRecord> tasks =
+        draft.groups.tasksOfService(draft, old.id()).stream().filter(old::isUpToDate).toList();
+    boolean ranOnce =
+        restart != null
+            && (restart.is(RestartCondition.NONE) || restart.is(RestartCondition.ON_FAILURE))
+            && !PeriodicWork.publishesPorts(spec)
+            && tasks.stream().anyMatch(DeployTransitions::hasCompleted)
+            && tasks.stream().allMatch(task -> hasCompleted(task) || !task.wanted());
+    return new UndoPoint(spec, old.registryAuth(), ranOnce, replicas);
   }
 
-  /** A deploy that overwrites a change of an unfinished one does not complete that one. */
-  private static void endUnfinished(Draft draft, ServiceRecord changed, String deploy) {
-    DeployMark own = changed.deploy();
-    UndoPoint undo = changed.undoPoint();
-    String stack = ServiceSpecs.stack(changed.spec());
-    if (own == null
-        || undo == null
-        || stack == null
-        || !isUnfinished(own)
-        || own.id().equals(deploy)
-        || undo.edited()
-        || ServiceSpecs.job(changed.spec())) {
-      return;
-    }
-    for (ServiceRecord service : servicesOf(draft, stack)) {
-      DeployMark mark = service.deploy();
-      UndoPoint other = service.undoPoint();
-      if (mark != null && other != null && isUnfinished(mark) && !mark.id().equals(deploy)) {
-        put(draft, service, mark.with(other.in(Phase.EARLIER)));
-      }
-    }
-  }
-
-  /** A client without a ticket never says that it has finished. */
-  private static Phase phase(@Nullable Long ticket) {
-    return ticket == null ? Phase.LAST : Phase.UNFINISHED;
-  }
-
-  private static boolean isUnfinished(DeployMark mark) {
-    UndoPoint undo = mark.undo();
-    return undo != null && undo.phase() == Phase.UNFINISHED;
-  }
-
-  private static long replicas(ServiceSpec spec) {
-    return ServiceSpecs.replicas(spec);
-  }
-
-  private static void put(Draft draft, ServiceRecord service, DeployMark mark) {
-    if (!mark.equals(service.deploy())) {
-      ServiceRecord.Edit edit = service.new Edit();
-      edit.deploy = mark;
-      draft.services = draft.services.plus(service.id(), edit.build());
-    }
+  private static boolean hasCompleted(TaskRecord task) {
+    TaskExits exits = task.status().exits();
+    return exits == null
+        ? task.status().state() == TaskState.COMPLETE
+        : exits.staysStopped() && exits.last().is(TaskState.COMPLETE);
   }
 
   private static List<ServiceRecord> servicesOf(Draft draft, String stack) {

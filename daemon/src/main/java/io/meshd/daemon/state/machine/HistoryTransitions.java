@@ -93,7 +93,7 @@ final class HistoryTransitions {
           Command.SetVolumeHomes _,
           Command.ForgetVolumes _,
           Command.BeginDeploy _,
-          Command.EndDeploy _,
+          Command.AnnounceRelease _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.CreateTasks _,

@@ -82,7 +82,7 @@ public final class RuleSupport {
           Command.EndMove _,
           Command.ForgetVolumes _,
           Command.BeginDeploy _,
-          Command.EndDeploy _,
+          Command.AnnounceRelease _,
           Command.RequestPulls _,
           Command.ReportPull _,
           Command.RemoveService _,

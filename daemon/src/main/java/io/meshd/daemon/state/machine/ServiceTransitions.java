@@ -16,6 +16,7 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.StackTurn;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.check.EgressCheck;
 import io.meshd.daemon.state.check.EndpointSpecCheck;
@@ -74,7 +75,7 @@ final class ServiceTransitions {
             SourceChanges.ingressSource(draft, spec),
             DeployTransitions.ofNewService(draft, command),
             KeptAddressAllocator.allocate(draft, spec, empty.build()),
-            command.ticket()));
+            command.ticket() == null ? null : new StackTurn(command.ticket(), null, null)));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
   }
@@ -125,7 +126,7 @@ final class ServiceTransitions {
       edit.jobStatus = jobStatus(draft, iteration + 1);
     }
     edit.registryAuth = storedAuth(spec, registryAuth(command, old));
-    edit.deployTicket = DeployTransitions.ticket(old, command.ticket());
+
     PreviousSpec.update(draft, old, edit, command.deploy());
     if (draft.means(CommandFormat.UNDO_POINTS)) {
       DeployTransitions.onUpdate(draft, old, edit, command);

@@ -74,7 +74,7 @@ final class Transitions {
       case Command.RequestPulls c -> PlacementTransitions.requestPulls(draft, c);
       case Command.ReportPull c -> PlacementTransitions.reportPull(draft, c);
       case Command.BeginDeploy c -> DeployTransitions.begin(draft, c);
-      case Command.EndDeploy c -> DeployTransitions.end(draft, c);
+      case Command.AnnounceRelease c -> DeployTransitions.announce(draft, c);
       case Command.RemoveService c -> ServiceTransitions.remove(draft, c);
       case Command.CreateTasks c -> TaskTransitions.create(draft, c);
       case Command.CreateOneOff c -> OneOffTransitions.create(draft, c);

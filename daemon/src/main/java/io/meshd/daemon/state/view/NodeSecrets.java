@@ -241,7 +241,7 @@ public final class NodeSecrets {
     edit.registryAuth = null;
     edit.previousRegistryAuth = null;
     edit.deploy = edit.deploy == null ? null : edit.deploy.with(null);
-    edit.deployTicket = null;
+    edit.stackTurn = null;
     edit.volumeHomes = null;
     edit.imagePulls = null;
     edit.slotMoves = null;

@@ -99,7 +99,7 @@ final class LeaderForwarderTest {
         workerAddress,
         method,
         target,
-        Map.of("Content-Type", "text/x", "User-Agent", "meshctl"),
+        Map.of("Content-Type", "text/x", "User-Agent", "meshctl", "X-Meshd-Deploy", "5 shop"),
         body.getBytes(UTF_8));
   }
 
@@ -129,13 +129,14 @@ final class LeaderForwarderTest {
                             exchange.rawQuery(),
                             exchange.header("Content-Type"),
                             exchange.header("User-Agent"),
+                            exchange.header("X-Meshd-Deploy"),
                             new String(exchange.body(), UTF_8),
                             exchange.peer() instanceof Caller.Remote remote ? remote.role() : "?")
                         .getBytes(UTF_8)));
     HttpResponse<InputStream> answer = call("POST", "/v1.41/services/a%20b/update?version=7", "{}");
     assertEquals(201, answer.statusCode());
     assertEquals("text/plain", answer.headers().firstValue("Content-Type").orElse(""));
-    assertEquals("1.41 a b version=7 text/x meshctl {} worker", text(answer));
+    assertEquals("1.41 a b version=7 text/x meshctl 5 shop {} worker", text(answer));
   }
 
   /** {@code docker service ps $(docker service ls -q)} puts all IDs into the query. */

@@ -1,8 +1,12 @@
 package io.meshd.daemon.rest.service;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Json;
 import io.meshd.api.VersionFloor;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.TestSwarm;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.Map;
@@ -29,5 +33,34 @@ final class LabelGatesTest extends ApiOnSocket {
     assertRefused(400, refusal, "POST", "/services/create", SERVICE);
     assertRefused(
         400, refusal, "POST", "/networks/create", "{\"Name\":\"n\",\"Driver\":\"overlay\"}");
+  }
+
+  @Test
+  void namesTheWorkerThatBlocksTheFormatOfALabel() throws IOException {
+    older.node(2, Map.of("meshd.log-format", "" + (VersionFloor.FORMAT - 1)));
+    older.describe("n1", CommandFormat.labels());
+    assertRefused(
+        400,
+        "rpc error: code = FailedPrecondition desc = this change requires Raft log format 18, but meshd on host2 is older than 0.9: upgrade it there, or remove the node",
+        "POST",
+        "/services/create",
+        stoppedService());
+  }
+
+  @Test
+  void refusesAStopThatAManagerWouldIgnore() throws IOException {
+    older.describe("n1", Map.of("meshd.log-format", "" + VersionFloor.FORMAT));
+    assertRefused(
+        400,
+        "meshd on host1 is too old for meshd.stack.stopped: upgrade all managers first",
+        "POST",
+        "/services/create",
+        stoppedService());
+  }
+
+  private static String stoppedService() throws IOException {
+    JsonNode spec = Json.MAPPER.readTree(SERVICE);
+    spec.withObject("/Labels").put(ComposeLabels.STOPPED, "true");
+    return spec.toString();
   }
 }

@@ -1,0 +1,32 @@
+package io.meshd.cli.stack;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.DryRuns;
+import io.meshd.api.Json;
+import io.meshd.api.settings.ComposeLabels;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Identifies what a deploy sends, so that the leader recognizes a repetition. It leaves out the
+ * fields that depend on the services as they run, because an earlier attempt has changed those.
+ */
+final class ReleaseDigest {
+  private ReleaseDigest() {}
+
+  /** {@code specs}: with the IDs of their secrets and configs, which stand for the contents. */
+  static String of(Collection<JsonNode> specs) {
+    Map<String, JsonNode> byName = new TreeMap<>();
+    for (JsonNode sent : specs) {
+      ObjectNode spec = sent.deepCopy();
+      spec.withObject("/Labels").remove(ComposeLabels.OUTSIDE_RELEASES);
+      spec.withObject("/TaskTemplate").remove("ForceUpdate");
+      spec.withObject("/TaskTemplate/Placement").remove("Platforms");
+      spec.withObject("/TaskTemplate/ContainerSpec/Labels").remove(ComposeLabels.KEEP_VOLUMES);
+      byName.put(spec.path("Name").asText(), spec);
+    }
+    return DryRuns.digest(Json.bytes(byName));
+  }
+}
