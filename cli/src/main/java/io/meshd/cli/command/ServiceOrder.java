@@ -25,8 +25,16 @@ public final class ServiceOrder {
   /** What each service needs, also through others. Each comes after those that it needs. */
   private final Map<String, Set<String>> needs = new LinkedHashMap<>();
 
+  /** The jobs of a stack file, by the services that wait for them. Their labels leave jobs out. */
+  private final Map<String, List<String>> awaitedJobs = new TreeMap<>();
+
   public ServiceOrder(Collection<Services.ServiceSpec> services) {
     services.forEach(spec -> specs.put(spec.name(), spec));
+    for (Services.ServiceSpec job : services) {
+      ComposeLabels.names(job, ComposeLabels.AWAITED)
+          .forEach(
+              name -> awaitedJobs.computeIfAbsent(name, _ -> new ArrayList<>()).add(job.name()));
+    }
     services.forEach(spec -> add(spec, new TreeSet<>()));
   }
 
@@ -56,7 +64,9 @@ public final class ServiceOrder {
             spec ->
                 Stream.concat(
                     ComposeLabels.names(spec, ComposeLabels.DEPENDS_ON).stream(),
-                    WaitFor.of(spec).stream()))
+                    Stream.concat(
+                        WaitFor.of(spec).stream(),
+                        awaitedJobs.getOrDefault(spec.name(), List.of()).stream())))
         .flatMap(name -> Stream.ofNullable(specs.get(name)))
         .map(Services.ServiceSpec::name)
         .toList();

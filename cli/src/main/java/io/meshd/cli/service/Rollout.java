@@ -174,6 +174,11 @@ public record Rollout(
         : judge(now, update != null && update.is(UpdateState.ROLLBACK_COMPLETED) ? null : update);
   }
 
+  /** The verdict on the tasks alone, for a command that has not updated the service. */
+  public Verdict judgeTasks(Instant now) {
+    return isStopped() ? stopped(State.FAILED) : judge(now, null);
+  }
+
   private Verdict stopped(State state) {
     return new Verdict(state, Objects.requireNonNull(reason()), Duration.ZERO, List.of());
   }
@@ -233,6 +238,11 @@ public record Rollout(
         && good() > 0
         && !hidesLeadersWork()
         && (update == null || !((update.rollback() && !ofRollback) || update.paused()));
+  }
+
+  /** Whether it is a job that runs, or that waits for an attempt. */
+  public boolean isUnfinishedJob(Instant now) {
+    return isJob() && judge(now).state() == State.WAITING;
   }
 
   /**
@@ -539,7 +549,8 @@ public record Rollout(
     return "";
   }
 
-  private boolean hasOldTasks() {
+  /** Whether a task of an earlier spec is still meant to run. */
+  public boolean hasOldTasks() {
     return outdated.stream().anyMatch(task -> task.desires(TaskState.RUNNING));
   }
 

@@ -7,7 +7,8 @@ import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.stack.plan.DeployPlan;
 
 /**
- * The place of this command among the deploys and rollbacks of its stack; see {@link Deploys}.
+ * The place of this command among the deploys, rollbacks, stops and starts of its stack; see {@link
+ * Deploys}.
  *
  * @param ticket 0 if the managers are too old to order deploys
  */
@@ -25,7 +26,7 @@ record DeployTurn(ApiClient api, String stack, long ticket) {
     }
   }
 
-  /** Supersedes the older deploys and rollbacks. A newer one makes all further calls fail. */
+  /** Supersedes the earlier commands. A later one makes all further calls fail. */
   void begin() {
     if (ticket != 0) {
       api.addHeader(Deploys.HEADER, ticket + " " + ApiClient.encode(stack));

@@ -119,7 +119,8 @@ final class DeployedSpecs {
   }
 
   private JsonNode essence(Services.ServiceSpec spec) {
-    ObjectNode tree = Json.MAPPER.valueToTree(ComposeLabels.withoutStop(spec));
+    ObjectNode tree = Json.MAPPER.valueToTree(spec);
+    tree.withObject("/Labels").remove(ComposeLabels.OUTSIDE_RELEASES);
     tree.withObject("/TaskTemplate").remove("ForceUpdate");
     if (expectsMoves) {
       tree.withObject("/TaskTemplate").remove("Placement");

@@ -53,7 +53,11 @@ final class RunningJobs {
 
   /** The running jobs that sending this service would interrupt. */
   List<String> inTheWayOf(String name) {
-    return announce(running(job -> (job.equals(name) || needs(job, name)) && plan.replaces(name)));
+    return announce(
+        running(
+            job ->
+                ((job.equals(name) || needs(job, name)) && plan.replaces(name))
+                    || plan.stoppedFor(name).stream().anyMatch(stopped -> needs(job, stopped))));
   }
 
   /** The running jobs that removing these services would interrupt. */
@@ -79,8 +83,7 @@ final class RunningJobs {
   void cancelWaiting() {
     for (Rollout job : read(_ -> true)) {
       String name = job.service().spec().name();
-      if (job.hasRunningAttempt()
-          || job.judge(session.clock().now()).state() != Rollout.State.WAITING) {
+      if (job.hasRunningAttempt() || !job.isUnfinishedJob(session.clock().now())) {
         continue;
       }
       if (isGlobal(job)) {

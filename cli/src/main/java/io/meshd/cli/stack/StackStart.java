@@ -55,9 +55,11 @@ public final class StackStart extends CliCommand {
       throw new Failure("--timeout must not be negative");
     }
     long begun = session().clock().nanoTime();
+    DeployTurn turn = DeployTurn.take(api(), argument(0));
     StackServices services = StackServices.read(api(), argument(0));
     Map<String, Map<String, StartCondition>> dependencies = dependencies(services);
     dependencies.keySet().forEach(name -> refuseMigration(services.get(name).spec()));
+    turn.begin();
     DeployedSpecs sent = new DeployedSpecs(api(), argument(0));
     TaskStops stops = new TaskStops(session());
     DeployStages stages =
@@ -77,6 +79,9 @@ public final class StackStart extends CliCommand {
     try {
       new StackWatch(session(), argument(0), sent, stages, quiet).awaitStart(timeout, begun);
     } catch (Failure e) {
+      if (DeployTurn.wasSuperseded(e)) {
+        throw e;
+      }
       Set<String> held = new TreeSet<>(dependencies.keySet());
       held.removeAll(sent.names());
       throw new Failure(

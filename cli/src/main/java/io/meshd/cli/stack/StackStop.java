@@ -6,6 +6,8 @@ import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.TaskStops;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.service.Rollout;
+import io.meshd.cli.service.RolloutReader;
 import io.meshd.cli.stack.plan.NodeVersions;
 import java.util.List;
 import java.util.Set;
@@ -30,11 +32,13 @@ public final class StackStop extends CliCommand {
 
   @Override
   public int run() {
+    DeployTurn turn = DeployTurn.take(api(), argument(0));
     StackServices services = StackServices.read(api(), argument(0));
     List<String> names = services.select(arguments.subList(1, arguments.size()));
     List<Tasks.Task> tasks = services.tasks(names).tasks();
     requireVersions(tasks);
-    warnOfJobs(services);
+    turn.begin(); // a running deploy would start the services that it still holds back
+    warn(names);
     TaskStops stops = new TaskStops(session());
     try {
       for (List<String> group : services.order().dependentsFirst(names)) {
@@ -51,7 +55,9 @@ public final class StackStop extends CliCommand {
       }
       requireStopped(names);
     } catch (Failure e) {
-      throw new Failure(e.text() + "\nThe stop is not complete: repeat the command to continue.");
+      throw DeployTurn.wasSuperseded(e)
+          ? e
+          : new Failure(e.text() + "\nThe stop is not complete: repeat the command to continue.");
     }
     out()
         .println(
@@ -76,15 +82,19 @@ public final class StackStop extends CliCommand {
     }
   }
 
-  private void warnOfJobs(StackServices services) {
-    List<String> jobs = services.all().keySet().stream().filter(services::isJob).toList();
-    TaskStops.Reading now = services.tasks(jobs);
-    now.tasks().stream()
-        .filter(task -> !task.status().hasEnded())
-        .flatMap(task -> Stream.ofNullable(now.specs().get(task.serviceId())))
-        .map(job -> "WARNING: job " + job.name() + " has not finished, and is not stopped")
-        .distinct()
-        .forEach(session().err()::println);
+  private void warn(List<String> names) {
+    for (Rollout one : new RolloutReader(api()).stack(argument(0), List.of()).values()) {
+      String name = one.service().spec().name();
+      if (one.isUnfinishedJob(session().clock().now())) {
+        session().err().println("WARNING: job " + name + " has not finished, and is not stopped");
+      } else if (names.contains(name) && one.hasOldTasks()) {
+        session()
+            .err()
+            .println(
+                "WARNING: the update of %1$s has not finished, and a start gives all its tasks the new spec: `meshctl service rollback %1$s` restores the one before"
+                    .formatted(name));
+      }
+    }
   }
 
   /** Those of the services that lack the label now. */

@@ -133,6 +133,9 @@ final class StackWatch {
   }
 
   private Rollout.Verdict judge(Rollout rollout) {
+    if (ofStart && deployed.isUnchanged(rollout.service().spec().name())) {
+      return rollout.judgeTasks(clock.now());
+    }
     return ofRollback ? rollout.judgeRollback(clock.now()) : rollout.judge(clock.now());
   }
 

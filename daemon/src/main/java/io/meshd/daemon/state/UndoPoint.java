@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param scaled whether somebody has set another count since
  * @param newLogin whether somebody has set another login since
  * @param edited whether anything else has changed since, if only by a rollback
+ * @param previousEdited the same for the service's previous spec, which {@code service rollback}
+ *     restores
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record UndoPoint(
@@ -26,7 +28,8 @@ public record UndoPoint(
     long replicas,
     boolean scaled,
     boolean newLogin,
-    boolean edited) {
+    boolean edited,
+    boolean previousEdited) {
 
   /** The point of a deploy that has just sent that many replicas. */
   public UndoPoint(
@@ -34,15 +37,15 @@ public record UndoPoint(
       @Nullable RegistryAuth registryAuth,
       @Nullable Boolean ranOnce,
       long replicas) {
-    this(spec, registryAuth, ranOnce, false, replicas, false, false, false);
+    this(spec, registryAuth, ranOnce, false, replicas, false, false, false, true);
   }
 
   public UndoPoint asOutdated() {
-    return new UndoPoint(null, null, null, true, replicas, false, false, false);
+    return new UndoPoint(null, null, null, true, replicas, false, false, false, false);
   }
 
   public UndoPoint with(Services.ServiceSpec other) {
     return new UndoPoint(
-        other, registryAuth, ranOnce, outdated, replicas, scaled, newLogin, edited);
+        other, registryAuth, ranOnce, outdated, replicas, scaled, newLogin, edited, previousEdited);
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.meshd.api.Json;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
@@ -68,10 +69,15 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
-  void dockersClientMayFillInDefaultsWhenItForcesAnUpdate() throws IOException {
-    givenTwoVersions();
+  void dockersClientMayFillInDefaultsAndSortMountsWhenItForcesAnUpdate() throws IOException {
+    String file =
+        "web: {Script: %s, TaskTemplate: {ContainerSpec: {Mounts: [{Type: tmpfs, Target: /z}, {Type: tmpfs, Target: /a}]}}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
     JsonNode service = get("/services/s_web?insertDefaults=true");
     service.withObject("/Spec/TaskTemplate").put("ForceUpdate", 1);
+    ArrayNode mounts = service.withArray("/Spec/TaskTemplate/ContainerSpec/Mounts");
+    mounts.add(mounts.remove(0));
     String path = "/services/s_web/update?version=" + service.at("/Version/Index");
     assertEquals(200, call("POST", path, service.path("Spec").toString()).status());
     pass(30);
@@ -131,12 +137,85 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
-  void serviceRollbackAfterwardsReturnsToTheBadVersionAsInSwarmAndIsNoticed() {
+  void serviceRollbackAfterwardsReturnsToTheBadVersionAsInSwarm() {
     givenTwoVersions();
     meshctl("stack rollback s");
     meshctl("service rollback s_web");
     assertEquals(List.of("v2"), runningScripts("s_web"));
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void editThatWasTakenBackDoesNotCount() {
+    givenTwoVersions();
+    meshctl("service update --env-add A=b s_web");
+    meshctl("service rollback s_web");
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void secondEditThatWasTakenBackLeavesTheFirst() {
+    givenTwoVersions();
+    meshctl("service update --env-add A=b s_web");
+    meshctl("service update --env-add C=d s_web");
+    meshctl("service rollback s_web");
     run("stack rollback s").assertFails("changed after the deploy: s_web");
+  }
+
+  @Test
+  void serviceIsNotStoppedForOneJobWhileAnotherUsesIt() {
+    String project =
+        """
+        migrate: {command: [run=1s]}
+        app: {command: [%s], depends_on: {migrate: {condition: service_completed_successfully}}}
+        seed: {command: [run=200s], depends_on: {app: {}}}
+        web: {depends_on: {seed: {condition: service_completed_successfully}}}
+        """;
+    compose(project.formatted("v1"), "--timeout 20s").assertFails("held back");
+    compose(project.formatted("v2"), "--timeout 20s").assertFails("still run: s_seed");
+    assertEquals(List.of("v1"), runningScripts("s_app"));
+  }
+
+  @Test
+  void stopSupersedesADeployThatHoldsServicesBack() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    after(10, () -> meshctl("stack stop s api"));
+    deploy(RELEASE.formatted("run=30s", "v2", "v1")).assertFails("has superseded this command");
+    pass(60);
+    assertEquals(List.of(), running("s_api"));
+  }
+
+  @Test
+  void stopKeepsTheOrderThroughAJobOfAStackFile() {
+    givenStack(RELEASE.formatted("run=1s", "stop=20s", "v1"));
+    after(10, () -> assertEquals(1, running("s_db").size()));
+    meshctl("stack stop s db api");
+  }
+
+  @Test
+  void startIgnoresAnEarlierRollbackAndIsNoVersion() {
+    String project = "{db: {command: [%s]}, app: {command: [%1$s], depends_on: {db: {}}}}";
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("v2")).orFail();
+    meshctl("service rollback s_db");
+    meshctl("stack stop s app");
+    meshctl("stack start s");
+    meshctl("service rollback s_app");
+    assertEquals(List.of("v1"), runningScripts("s_app"));
+  }
+
+  @Test
+  void stopWarnsOfAnUpdateAndAJobThatHaveNotFinished() {
+    String file =
+        "{web: {Script: %s, UpdateConfig: {Order: start-first}}, job: {Script: exit=1, Mode: {ReplicatedJob: {}}, TaskTemplate: {RestartPolicy: {Delay: 900s}}}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("start=never"));
+    String warnings = run("stack stop s").err();
+    assertTrue(
+        warnings.contains("job s_job has not") && warnings.contains("update of s_web has not"),
+        warnings);
   }
 
   @Test
@@ -379,7 +458,7 @@ class StackRollbackTest extends ComposeOnSimulation {
           }
         });
     MeshctlResult older = deploy(RELEASE.formatted("run=30s", "v2", "v1"), "--rollback-on-failure");
-    older.assertFails("has superseded this one");
+    older.assertFails("has superseded this command");
     assertFalse(older.err().contains("rolled back"), older::toString);
     pass(60);
     List<String> version = List.of(byRollback ? "v1" : "v3");

@@ -54,13 +54,21 @@ class StackStopTest extends ComposeOnSimulation {
     after(5, () -> assertRunning("1 1", "db", "app"));
     run("stack stop s").assertTookSeconds(8, 11);
     assertRunning("0 0", "db", "app");
-    assertUnchangedAfter(() -> meshctl("stack stop s"));
+    assertUpdatesNoService("stack stop s");
 
     after(15, () -> assertRunning("1 0", "db", "app"));
     run("stack start s").assertPrints("Stack s is started");
     assertRunning("1 1", "db", "app");
     assertEquals(tasks, tasks());
-    assertUnchangedAfter(() -> meshctl("stack start s"));
+    assertUpdatesNoService("stack start s");
+  }
+
+  private void assertUpdatesNoService(String command) {
+    String versions = "service inspect -f {{.Version.Index}} s_db s_app";
+    pass(60);
+    String before = meshctl(versions);
+    meshctl(command);
+    assertEquals(before, meshctl(versions));
   }
 
   @Test
@@ -191,7 +199,7 @@ class StackStopTest extends ComposeOnSimulation {
   @Test
   void stopFailsIfSomebodyStartsTheServiceMeanwhile() {
     givenStack(STACK);
-    after(2, () -> deploy(STACK, "--detach").orFail());
+    after(2, () -> meshctl("service update -d --label-rm meshd.stack.stopped s_web"));
 
     run("stack stop s").assertFails("somebody else has started");
     assertRunning("1", "db");
@@ -200,7 +208,7 @@ class StackStopTest extends ComposeOnSimulation {
   @Test
   void deployFailsIfSomebodyStopsTheServiceMeanwhile() {
     after(3, () -> meshctl("stack stop s"));
-    deploy("db: {Script: start=20s}").assertFails("it is stopped until");
+    deploy("db: {Script: start=20s}").assertFails("has superseded this command");
   }
 
   @Test

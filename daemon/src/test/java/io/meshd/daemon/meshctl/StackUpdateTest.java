@@ -122,7 +122,8 @@ class StackUpdateTest extends MeshctlOnSimulation {
   void deployOfTheOldFileSupersedesAWaitingDeploy() {
     givenStack(web("v1", "Order: start-first"));
     after(3, () -> deploy(web("v1", "Order: start-first")).orFail());
-    deploy(web("start=never", "Order: start-first")).assertFails("stack s has superseded this one");
+    deploy(web("start=never", "Order: start-first"))
+        .assertFails("stack s has superseded this command");
   }
 
   @ParameterizedTest

@@ -476,6 +476,11 @@ public final class ComposePlan implements DeployPlan {
   }
 
   @Override
+  public List<String> stoppedFor(String name) {
+    return stops.stoppedFor(named(name)).stream().map(service -> service.name).toList();
+  }
+
+  @Override
   public List<String> stopFor(String name) {
     return stops.stopFor(named(name));
   }

@@ -45,10 +45,7 @@ final class EarlyStops {
 
   /** Returns the names of those that still run. Repeat it until there are none. */
   List<String> stopFor(PlannedService next) {
-    List<PlannedService> dependents =
-        services.stream()
-            .filter(one -> one.awaitedJobs().contains(next) && mustStop(one) && !wasDown(one))
-            .toList();
+    List<PlannedService> dependents = stoppedFor(next);
     List<String> running = new ArrayList<>();
     for (PlannedService service : dependents) {
       // A dependent stops before the services that it uses.
@@ -73,6 +70,12 @@ final class EarlyStops {
       stack.api().call("DELETE", Paths.SERVICES + "/" + id, null);
     }
     return stops.areOver(tasks(next.deployed)) ? List.of() : List.of(next.name);
+  }
+
+  List<PlannedService> stoppedFor(PlannedService next) {
+    return services.stream()
+        .filter(one -> one.awaitedJobs().contains(next) && mustStop(one) && !wasDown(one))
+        .toList();
   }
 
   /** A conversion needs its running task. */

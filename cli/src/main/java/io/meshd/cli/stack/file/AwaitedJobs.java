@@ -39,11 +39,16 @@ final class AwaitedJobs {
     services.values().forEach(request -> add(request, List.of()));
     Set<String> jobs = new HashSet<>(services.keySet());
     jobs.removeIf(name -> !isJob(Objects.requireNonNull(services.get(name))));
-    requests.stream()
-        .flatMap(request -> awaited(request).stream())
-        .filter(AwaitedJobs::isJob)
-        .toList()
-        .forEach(job -> job.body().withObject("/Labels").put(ComposeLabels.AWAITED, "true"));
+    for (ClientRequest job : services.values()) {
+      List<String> waiting =
+          services.values().stream()
+              .filter(request -> isJob(job) && awaited(request).contains(job))
+              .map(ClientRequest::name)
+              .toList();
+      if (!waiting.isEmpty()) {
+        job.body().withObject("/Labels").put(ComposeLabels.AWAITED, String.join(",", waiting));
+      }
+    }
     requests.stream()
         .filter(request -> awaited(request).stream().anyMatch(AwaitedJobs::isJob))
         .forEach(request -> removeFromLabel(request.body().withObject("/Labels"), stack, jobs));

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.SpecOutline;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -37,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * deploy}.
  */
 public final class StackFilePlan implements DeployPlan {
+  private static final String STACK = "/Labels/" + SpecOutline.STACK_LABEL;
+
   private final Session session;
   private final ApiClient api;
   private final PrintStream out;
@@ -280,12 +283,12 @@ public final class StackFilePlan implements DeployPlan {
   @Override
   public String send(String name, String deploy) {
     ClientRequest write = Objects.requireNonNull(services.get(name));
-    // The client's version may be old by now, and an attempt whose response was lost may have
-    // worked.
+    // The client's version may be old by now. A superseded deploy, or an attempt whose response was
+    // lost, may have created the service.
     JsonNode now = session.api().find(Paths.SERVICES, name, "");
     if (now == null
         || !now.at("/Spec/Name").asText().equals(name)
-        || (write.creates() && !now.at("/Deploy/ID").asText().equals(deploy))) {
+        || (write.creates() && !now.at("/Spec" + STACK).equals(write.body().at(STACK)))) {
       post(DeployPlan.creation(deploy, check == null ? null : check.node(subject(write))), write);
       return "Creating service " + name;
     }

@@ -48,6 +48,11 @@ public interface DeployPlan {
   /** Whether sending replaces the service's tasks; for a job, whether it changes the job. */
   boolean replaces(String name);
 
+  /** The names of the services that {@link #stopFor} stops. */
+  default List<String> stoppedFor(String name) {
+    return List.of();
+  }
+
   /** Stops what must not run beside the service, and returns the names of those that still do. */
   default List<String> stopFor(String name) {
     return List.of();

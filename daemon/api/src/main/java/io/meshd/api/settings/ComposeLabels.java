@@ -46,7 +46,7 @@ public final class ComposeLabels {
    */
   public static final String STOPPED_FOR = "meshd.compose.stopped-for";
 
-  /** On a job of a stack file: other services wait for it, so no deploy may interrupt it. */
+  /** On a job of a stack file: the names of the services that wait for it, separated by commas. */
   public static final String AWAITED = "meshd.stack.awaited";
 
   /**

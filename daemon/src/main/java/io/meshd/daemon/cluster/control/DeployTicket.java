@@ -58,7 +58,7 @@ public record DeployTicket(long number, String stack) {
     if (newest > number) {
       throw new ApiException(
           Deploys.SUPERSEDED,
-          "a newer deploy or rollback of stack %s has superseded this one, which changes nothing more and undoes nothing"
+          "a later deploy, rollback, stop or start of stack %s has superseded this command, which changes nothing more and undoes nothing"
               .formatted(stack));
     }
   }

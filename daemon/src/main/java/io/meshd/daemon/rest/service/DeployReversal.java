@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest.service;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Deploys;
 import io.meshd.api.Deploys.Since;
@@ -19,7 +21,9 @@ import io.meshd.daemon.state.UndoPoint;
 import io.meshd.daemon.state.check.ServiceSpecCheck;
 import io.meshd.daemon.state.format.Command;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -147,8 +151,17 @@ final class DeployReversal {
         ServiceSpecs.ports(spec).stream().map(port -> Optional.ofNullable(port.allow())).toList());
   }
 
+  /** Docker's client sorts some lists in every update. */
   private static Object tasks(ServiceSpec spec) {
-    return CanonicalTaskTemplate.of(spec.taskTemplate().withForceUpdate(0));
+    JsonNode tasks = CanonicalTaskTemplate.of(spec.taskTemplate().withForceUpdate(0));
+    for (String field : List.of("Mounts", "Ulimits", "CapabilityAdd", "CapabilityDrop")) {
+      if (tasks.at("/ContainerSpec/" + field) instanceof ArrayNode list) {
+        List<JsonNode> sorted =
+            list.valueStream().sorted(Comparator.comparing(JsonNode::toString)).toList();
+        list.removeAll().addAll(sorted);
+      }
+    }
+    return tasks;
   }
 
   /** All but the tasks. Docker's client sends a spec back with Swarm's defaults filled in. */

@@ -68,7 +68,8 @@ final class DeployTransitions {
       return ticket == null ? old : new StackTurn(ticket, null, null);
     }
     if (old.ticket() > ticket) {
-      throw Refusal.precondition("a newer deploy or rollback has superseded this one");
+      throw Refusal.precondition(
+          "a later deploy, rollback, stop or start has superseded this command");
     }
     return new StackTurn(ticket, old.deploy(), old.digest());
   }
@@ -94,11 +95,7 @@ final class DeployTransitions {
     UndoPoint undo = old.undoPoint();
     long replicas = ServiceSpecs.replicas(edit.spec);
     long had = ServiceSpecs.replicas(old.spec());
-    // The leader's rollback restores the previous spec, which is of the same release after scaling.
-    boolean sameRelease =
-        command.byUser()
-            ? command.release() == Command.Release.SAME || edit.spec.equals(old.spec())
-            : mark == null || !mark.current();
+    boolean sameRelease = command.release() == Command.Release.SAME || edit.spec.equals(old.spec());
     // A repeated deploy may take back what was scaled or stopped, and is still no new release.
     boolean newCount = replicas != had && (undo == null || replicas != undo.replicas());
     String deploy = command.deploy();
@@ -130,6 +127,7 @@ final class DeployTransitions {
             && (sameRelease || command.rollback() == null);
     ServiceSpec restored = undoes ? undo.spec() : null;
     long ofFile = restored == null ? undo.replicas() : ServiceSpecs.replicas(restored);
+    boolean restoresPrevious = command.rollback() != null && !undoes && !sameRelease;
     boolean deploys = command.deploy() != null;
     return new UndoPoint(
         undo.spec(),
@@ -139,7 +137,10 @@ final class DeployTransitions {
         deploys ? replicas : ofFile,
         deploys ? undo.scaled() && replicas != ofFile : undo.scaled() || scales,
         undo.newLogin() || newLogin,
-        undo.edited() || !sameRelease);
+        restoresPrevious ? undo.previousEdited() : undo.edited() || !sameRelease,
+        Objects.equals(edit.previousSpec, old.previousSpec())
+            ? undo.previousEdited()
+            : undo.edited());
   }
 
   private static UndoPoint before(Draft draft, ServiceRecord old, long replicas) {

@@ -7,6 +7,9 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.ServiceRecord;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decides to which spec a rollback returns after an update, and which deploy that would undo. */
@@ -30,6 +33,9 @@ final class PreviousSpec {
         return;
       }
     }
+    if (draft.means(CommandFormat.STOPPED_SERVICES) && onlyStarts(old.spec(), edit.spec)) {
+      return;
+    }
     if (deploy != null && onlyRestarts(previous, edit.spec)) {
       return;
     }
@@ -41,6 +47,25 @@ final class PreviousSpec {
     } else if (edit.deploy != null) {
       edit.deploy = edit.deploy.overtaken();
     }
+  }
+
+  /** Whether the update starts a stopped service or container, and changes nothing else. */
+  private static boolean onlyStarts(ServiceSpec old, ServiceSpec spec) {
+    ServiceSpec before = withoutStart(old);
+    ServiceSpec after = withoutStart(spec);
+    return before.equals(after)
+        ? !old.equals(spec)
+        : ComposeLabels.isStopped(old)
+            && !ComposeLabels.isStopped(spec)
+            && onlyRestarts(before, after);
+  }
+
+  private static ServiceSpec withoutStart(ServiceSpec spec) {
+    Map<String, String> labels =
+        new HashMap<>(
+            Objects.requireNonNullElse(ComposeLabels.withoutStop(spec).labels(), Map.of()));
+    labels.remove(ComposeLabels.START);
+    return spec.withLabels(labels);
   }
 
   /** A restart that fails must not make the leader go back to an older version. */
