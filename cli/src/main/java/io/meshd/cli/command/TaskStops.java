@@ -101,6 +101,11 @@ public final class TaskStops {
     return over;
   }
 
+  /** Whether the last poll has left this task unfinished, because its node is down. */
+  public boolean mayStillRun(Tasks.Task task) {
+    return unfinished.containsKey(task.id()) && warned.contains(task.id());
+  }
+
   private static boolean isDown(Nodes.Node node) {
     return node.status().state().equals("down");
   }

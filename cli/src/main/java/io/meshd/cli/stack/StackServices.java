@@ -85,6 +85,11 @@ record StackServices(ApiClient api, String stack, Map<String, Services.Service> 
     return new ServiceOrder(all.values().stream().map(Services.Service::spec).toList());
   }
 
+  /** Reads all tasks of the stack, also its one-off tasks. */
+  List<Tasks.Task> tasks() {
+    return api.list(Paths.TASKS, filter(stack), Tasks.Task[].class);
+  }
+
   /** Reads the present tasks of these services. */
   TaskStops.Reading tasks(Collection<String> names) {
     Map<String, Services.ServiceSpec> specs =
@@ -92,10 +97,7 @@ record StackServices(ApiClient api, String stack, Map<String, Services.Service> 
             .map(this::get)
             .collect(Collectors.toMap(Services.Service::id, Services.Service::spec));
     return new TaskStops.Reading(
-        api.list(Paths.TASKS, filter(stack), Tasks.Task[].class).stream()
-            .filter(task -> specs.containsKey(task.serviceId()))
-            .toList(),
-        specs);
+        tasks().stream().filter(task -> specs.containsKey(task.serviceId())).toList(), specs);
   }
 
   /** Edits the service's present spec, and sends it if that has changed it. */

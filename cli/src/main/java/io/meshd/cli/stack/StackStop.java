@@ -1,5 +1,7 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.OneOffs;
+import io.meshd.api.SourceKind;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.CliCommand;
@@ -39,6 +41,7 @@ public final class StackStop extends CliCommand {
     requireVersions(tasks);
     turn.begin(); // a running deploy would start the services that it still holds back
     warn(names);
+    warnOfOneOffs(services);
     TaskStops stops = new TaskStops(session());
     try {
       for (List<String> group : services.order().dependentsFirst(names)) {
@@ -54,6 +57,10 @@ public final class StackStop extends CliCommand {
         requireStopped(group);
       }
       requireStopped(names);
+      // A script may copy the data next, and sees only the exit code.
+      if (tasks.stream().filter(StackStop::writesData).anyMatch(stops::mayStillRun)) {
+        throw new Failure("a task that writes data may still run on a node that is down");
+      }
     } catch (Failure e) {
       throw DeployTurn.wasSuperseded(e)
           ? e
@@ -65,6 +72,12 @@ public final class StackStop extends CliCommand {
                 ? "Stack " + argument(0) + " is stopped"
                 : "Stopped " + String.join(", ", names));
     return 0;
+  }
+
+  private static boolean writesData(Tasks.Task task) {
+    return Stream.ofNullable(task.spec().containerSpec().mounts())
+        .flatMap(List::stream)
+        .anyMatch(SourceKind::writesData);
   }
 
   /** An older manager would ignore the label, and an older node cannot keep a container for it. */
@@ -95,6 +108,15 @@ public final class StackStop extends CliCommand {
                     .formatted(name));
       }
     }
+  }
+
+  private void warnOfOneOffs(StackServices services) {
+    services.tasks().stream()
+        .filter(task -> OneOffs.is(task.serviceId()) && !task.status().hasEnded())
+        .map(Tasks.Task::serviceId)
+        .distinct()
+        .map("WARNING: a one-off task still runs: `meshctl service rm %s` stops it"::formatted)
+        .forEach(session().err()::println);
   }
 
   /** Those of the services that lack the label now. */

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code stack stop} and {@code stack start}, and what other commands do with stopped services. */
@@ -203,6 +204,21 @@ class StackStopTest extends ComposeOnSimulation {
 
     run("stack stop s").assertFails("somebody else has started");
     assertRunning("1", "db");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 1", "true, 0"})
+  void taskOnANodeThatIsDownFailsTheStopIfItWritesData(boolean readOnly, int exitCode) {
+    givenStack(
+        "db: {TaskTemplate: {Placement: {Constraints: [node.hostname==host2]}, ContainerSpec: {Mounts: [{Type: volume, Source: rows, Target: /d, ReadOnly: %s}]}}}"
+            .formatted(readOnly));
+    silenceNode(2);
+    after(5, () -> loseNode(2));
+
+    MeshctlResult result = run("stack stop s");
+
+    assertEquals(exitCode, result.exitCode(), result::toString);
+    assertTrue(result.err().contains("may still run task"), result::toString);
   }
 
   @Test

@@ -57,6 +57,10 @@ final class CommandOutput {
   /** The bytes that were read after the Engine may have stopped waiting. */
   private final AtomicLong late = new AtomicLong();
 
+  /** The bytes that were read after the exit, while the Engine still waited. */
+  private long inTime;
+
+  private volatile boolean exited;
   private volatile long aliveNanos = System.nanoTime();
 
   CommandOutput(PidLookup lookup) {
@@ -99,7 +103,10 @@ final class CommandOutput {
         }
         total += count;
         if (System.nanoTime() - aliveNanos > ENGINE_WAIT.toNanos()) {
-          late.addAndGet(count);
+          // Once all that the command left has been read, only its background children still write.
+          late.addAndGet(inTime < REST ? count : 0);
+        } else if (exited) {
+          inTime += count;
         }
         capacity.acquire(count);
       }
@@ -118,6 +125,7 @@ final class CommandOutput {
         noteAlive();
         Thread.sleep(POLL);
       }
+      exited = true;
       capacity.release(REST);
     } catch (InterruptedException _) {
       // The output has ended.
