@@ -84,8 +84,8 @@ final class RollbackPlan implements DeployPlan {
     all.stream()
         .sorted(
             Comparator.comparing((Step step) -> !step.isStopped())
-                .thenComparing(step -> order.needs(step.name()).size())
-                .thenComparing(step -> -step.deploy().index()))
+                .thenComparingInt(step -> order.needs(step.name()).size())
+                .thenComparingLong(step -> -step.deploy().index()))
         .forEach(step -> steps.put(step.name(), step));
     StartConditions conditions =
         new StartConditions(order, name -> !dependencies.containsKey(name));

@@ -167,7 +167,8 @@ class RandomReleasesTest extends ComposeOnSimulation {
         .keySet()
         .removeIf(
             name ->
-                before.get(name) == version(name) && !(labelled.contains(name) && !hasEdit(name)));
+                Objects.equals(before.get(name), version(name))
+                    && !(labelled.contains(name) && !hasEdit(name)));
     boolean repeats = file.equals(lastFile);
     if (!repeats && differs) {
       undo.clear();
@@ -190,7 +191,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
     Set<String> stopped = new HashSet<>();
     for (String name : SERVICES) {
       boolean restored = undo.containsKey(name) && !edited.contains(name);
-      expected.put(name, restored ? undo.get(name) : version(name));
+      expected.put(name, restored ? undo.getOrDefault(name, 0) : version(name));
       if (isStopped(name)) {
         stopped.add(name);
       }

@@ -271,16 +271,22 @@ class OneOffTaskTest {
         }
         cut a meshctl </dev/null >/dev/null 2>&1 &
         cut b docker -H unix:///run/meshd/meshd.sock </dev/null >/dev/null 2>&1 &
+        # This reader stalls until after the restart, when its container has long exited.
+        { docker -H unix:///run/meshd/meshd.sock run --name stalled --network none busybox head -c 800000 /dev/zero &&
+          echo 0 >c.code || echo failed >c.code; } 2>/dev/null </dev/null |
+          { until [ -e restarted ]; do sleep 0.1; done; cat; } >/dev/null 2>&1 &
+        until [ -n "$(docker ps -qf name=stalled -f status=exited)" ]; do sleep 0.1; done
         until [ -e a.runs ] && [ -e b.runs ]; do sleep 0.1; done
         docker inspect --format '{{index .ExecIDs 0}}' $here >exec.id
         """);
     cluster.kill("n1");
     cluster.start("n1");
-    awaitOutput("failed\nfailed", "cat a.code b.code");
+    shop.sh("touch restarted");
+    awaitOutput("failed\nfailed\nfailed", "cat a.code b.code c.code 2>&1 || :");
     // A client that was still reading asks for the exit code only now.
     awaitOutput(
         "1",
         "curl -s --unix-socket /run/meshd/meshd.sock localhost/exec/$(cat exec.id)/json | grep -c 'may be incomplete' || :");
-    shop.sh("touch end");
+    shop.sh("touch end; docker rm stalled");
   }
 }

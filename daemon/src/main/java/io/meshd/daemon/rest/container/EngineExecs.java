@@ -39,7 +39,7 @@ final class EngineExecs {
         && exec.path("ExitCode").asInt() == 0) {
       throw new ApiException(
           409,
-          "the command's output may be incomplete, because meshd has restarted or was overloaded; the command "
+          "the command's output may be incomplete, because it was started at another socket, or meshd has restarted or was overloaded; the command "
               + (exec.path("Running").asBoolean() ? "is still running" : "has exited with 0"));
     }
     engine.pass(exchange);

@@ -4,7 +4,6 @@ import com.google.common.io.Files;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
 import io.meshd.api.MountData;
-import io.meshd.api.Services;
 import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -15,7 +14,6 @@ import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.template.TaskTemplates;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -93,10 +91,9 @@ public record OwnSources(ServiceRecord service, long slot) {
       }
     }
     if (own.size() > MAX_SOURCES) {
-      Services.ServiceSpec spec =
-          Objects.requireNonNullElse(service.previousSpec(), service.spec());
-      OwnSources previous = new OwnSources(service.with(spec), slot);
-      own.keySet().removeIf(source -> !isMounted(source) && !previous.isMounted(source));
+      List<OwnSources> stored =
+          service.storedSpecs().map(spec -> new OwnSources(service.with(spec), slot)).toList();
+      own.keySet().removeIf(source -> stored.stream().noneMatch(one -> one.isMounted(source)));
     }
     return home.withOwn(own);
   }

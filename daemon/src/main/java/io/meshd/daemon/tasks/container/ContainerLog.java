@@ -12,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +52,12 @@ final class ContainerLog {
     private final TaskLogs.LogSink sink;
     private @Nullable Instant time;
     private String details = "";
+
+    /** For a terminal: what the Engine has put before the present line. */
+    private String prefix = "";
+
+    /** Whether the present line is the next piece of one that was too long. */
+    private boolean continued;
 
     Lines(boolean stderr, TaskLogs.Selection selection, TaskLogs.LogSink sink) {
       this.stderr = stderr;
@@ -108,10 +113,22 @@ final class ContainerLog {
     private void emit() throws IOException {
       byte[] text = line.toByteArray();
       if (tty) {
-        text = Arrays.copyOfRange(text, textStart(text), text.length);
+        text = withoutPrefixes(text);
+        continued = line.size() >= MAX_LINE;
       }
       sink.line(new TaskLogs.Line(stderr, text, time, details));
       line.reset();
+    }
+
+    /** The Engine repeats a line's time and details before each 16 KiB of it. */
+    private byte[] withoutPrefixes(byte[] bytes) throws IOException {
+      String text = new String(bytes, StandardCharsets.ISO_8859_1);
+      if (!continued) {
+        prefix = text.substring(0, textStart(bytes));
+        text = text.substring(prefix.length());
+      }
+      return (selection.times() ? text.replace(prefix, "") : text)
+          .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     void end() throws IOException {

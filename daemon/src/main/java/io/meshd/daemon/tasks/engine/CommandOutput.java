@@ -125,7 +125,7 @@ final class CommandOutput {
         noteAlive();
         Thread.sleep(POLL);
       }
-      exited = true;
+      exited = process.isPresent(); // a process that was never found may still run
       capacity.release(REST);
     } catch (InterruptedException _) {
       // The output has ended.

@@ -53,6 +53,7 @@ public final class Engine {
   private static final Pattern COMMAND_STREAM =
       Pattern.compile("/exec/[^/]+/start|/containers/[^/]+/attach");
 
+  private final AttachedRuns attachedRuns = new AttachedRuns();
   private final MovedSocket socket;
   private final Path own;
   private final Duration documentLimit;
@@ -348,7 +349,8 @@ public final class Engine {
     String query = exchange.rawQuery().isEmpty() ? "" : "?" + exchange.rawQuery();
     String target = version().path(exchange.apiVersion(), path) + query;
     try (EngineSocket connection = connect()) {
-      new EngineRelay(exchange, connection, commandOutput(path)).run(target, body, onEnd);
+      new EngineRelay(exchange, connection, commandOutput(path), attachedRuns)
+          .run(target, body, onEnd);
     }
   }
 

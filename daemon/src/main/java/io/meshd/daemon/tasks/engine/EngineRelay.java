@@ -41,9 +41,12 @@ final class EngineRelay {
   private final Exchange exchange;
   private final EngineSocket engine;
   private final @Nullable CommandOutput command;
+  private final AttachedRuns runs;
 
   /** {@code command}: copies the response if that is a command's output. */
-  EngineRelay(Exchange exchange, EngineSocket engine, @Nullable CommandOutput command) {
+  EngineRelay(
+      Exchange exchange, EngineSocket engine, @Nullable CommandOutput command, AttachedRuns runs) {
+    this.runs = runs;
     this.command = command;
     this.exchange = exchange;
     this.engine = engine;
@@ -60,17 +63,21 @@ final class EngineRelay {
     Exchange.RawConnection client = exchange.takeOver();
     exchange.onDisconnect(engine::close);
     Thread out = Thread.ofVirtual().name("to-engine", 0).start(() -> toEngine(client.in()));
+    Runnable sent = runs.note(exchange.path());
     try {
       if (command == null) {
+        runs.holdExitCode(exchange, engine.in(), client.out());
         copy(engine.in(), client.out());
       } else {
         onEnd.accept(command.copy(engine.in(), client.out()));
       }
       client.endOutput().run();
+      sent.run();
       out.join(LINGER);
     } catch (IOException _) {
       // One side is gone; the other one notices when its connection closes.
     } finally {
+      sent.run();
       client.out().close();
       engine.close();
       out.join();
