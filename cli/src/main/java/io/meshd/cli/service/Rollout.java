@@ -558,7 +558,7 @@ public record Rollout(
     return service.jobStatus() != null;
   }
 
-  boolean isGlobal() {
+  public boolean isGlobal() {
     return mode().filter(mode -> mode.global() != null || mode.globalJob() != null).isPresent();
   }
 

@@ -44,9 +44,7 @@ record DeployRun(Session session, String stack, boolean quiet, boolean detach, G
                 deployed.onSent(name);
                 report("Waiting for the running job " + name);
               } else {
-                if (!plan.isDeploy()) {
-                  jobs.cancelWaiting(); // an attempt may have failed meanwhile
-                }
+
                 String line = plan.send(name, deploy);
                 deployed.onSent(name);
                 report(

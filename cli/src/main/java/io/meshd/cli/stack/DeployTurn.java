@@ -28,9 +28,16 @@ record DeployTurn(ApiClient api, String stack, long ticket) {
 
   /** Supersedes the earlier commands. A later one makes all further calls fail. */
   void begin() {
+    join();
+    if (ticket != 0) {
+      api.call("POST", Deploys.BEGIN, null);
+    }
+  }
+
+  /** Like {@link #begin}, but it supersedes the earlier commands only if it updates a service. */
+  void join() {
     if (ticket != 0) {
       api.addHeader(Deploys.HEADER, ticket + " " + ApiClient.encode(stack));
-      api.call("POST", Deploys.BEGIN, null);
     }
   }
 

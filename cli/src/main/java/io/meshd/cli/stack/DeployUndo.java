@@ -87,8 +87,17 @@ final class DeployUndo {
   }
 
   /** Undoes what it can of a deploy that has just failed, and returns the end of its error. */
-  String afterFailure(Predicate<Services.Service> changed) {
-    UndoChoice choice = choose(changed, true);
+  String afterFailure(String id, DeployedSpecs deployed) {
+    UndoChoice choice = choose(one -> deployed.hasChanged(one, id), true);
+    // An earlier attempt may have succeeded long ago, so only a person undoes that.
+    choose(one -> isOf(id, one) && !deployed.hasChanged(one, id), false).steps.stream()
+        .filter(step -> !step.undone())
+        .forEach(
+            step ->
+                choice.leave(
+                    step.name(),
+                    "an earlier deploy of the same files has changed it, which `meshctl stack rollback %s` undoes"
+                        .formatted(stack)));
     RollbackPlan plan = plan(choice);
     plan.errors().forEach(error -> choice.left.add("Cannot roll back " + error));
     if (choice.steps.removeIf(plan::refuses)) {
@@ -137,8 +146,7 @@ final class DeployUndo {
   }
 
   private RollbackPlan plan(UndoChoice choice) {
-    return new RollbackPlan(
-        session, choice.steps, new StackServices(session.api(), stack, services));
+    return new RollbackPlan(session, choice, new StackServices(session.api(), stack, services));
   }
 
   private void warnOfStopped(UndoChoice choice) {
@@ -168,9 +176,7 @@ final class DeployUndo {
 
   private void carryOut(RollbackPlan plan) {
     DeployedSpecs sent = new DeployedSpecs(session.api(), stack);
-    RunningJobs jobs = run.prepare(plan, begunNanos);
-    jobs.cancelWaiting();
-    DeployStages stages = run.stages(plan, jobs, sent, "");
+    DeployStages stages = run.stages(plan, run.prepare(plan, begunNanos), sent, "");
     try {
       new StackWatch(session, stack, sent, stages, run.quiet())
           .awaitRollback(run.timeout(), begunNanos);

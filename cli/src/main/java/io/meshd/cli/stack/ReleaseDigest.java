@@ -1,6 +1,8 @@
 package io.meshd.cli.stack;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
@@ -27,6 +29,14 @@ final class ReleaseDigest {
       spec.withObject("/TaskTemplate/ContainerSpec/Labels").remove(ComposeLabels.KEEP_VOLUMES);
       byName.put(spec.path("Name").asText(), spec);
     }
-    return DryRuns.digest(Json.bytes(byName));
+    try {
+      return DryRuns.digest(
+          Json.MAPPER
+              .writer()
+              .with(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
+              .writeValueAsBytes(byName));
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }

@@ -28,6 +28,7 @@ final class RollbackPlan implements DeployPlan {
   private final Session session;
   private final ApiClient api;
   private final StackServices stack;
+  private final UndoneJobs jobs;
 
   /** By name, in the order in which they are sent. */
   private final Map<String, Step> steps = new LinkedHashMap<>();
@@ -71,7 +72,9 @@ final class RollbackPlan implements DeployPlan {
     }
   }
 
-  RollbackPlan(Session session, List<Step> all, StackServices stack) {
+  RollbackPlan(Session session, UndoChoice choice, StackServices stack) {
+    List<Step> all = choice.steps;
+    jobs = new UndoneJobs(session, stack, choice.jobs);
     this.stack = stack;
     this.session = session;
     api = session.api();
@@ -146,6 +149,7 @@ final class RollbackPlan implements DeployPlan {
   /** Sends the stopped services, for which there is nothing to wait. */
   @Override
   public void prepare() {
+    jobs.cancelWaiting();
     for (Step step : steps.values()) {
       if (step.isStopped()) {
         session.out().println(send(step.name(), ""));
@@ -169,6 +173,7 @@ final class RollbackPlan implements DeployPlan {
     if (!step.needsUpdate()) {
       return alreadyUndone(step);
     }
+    jobs.cancelWaiting(); // an attempt may have failed meanwhile
     if (!step.hasUndoPoint()) {
       post(step.service(), step.spec(), "previous");
     } else {

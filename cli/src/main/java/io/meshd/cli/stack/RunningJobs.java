@@ -24,7 +24,6 @@ final class RunningJobs {
   private final Session session;
   private final String stack;
   private final DeployPlan plan;
-  private final StackServices deployed;
 
   /** The awaited jobs that this deploy has not sent, each with the services that it needs. */
   private final Map<String, Set<String>> jobs = new TreeMap<>();
@@ -35,7 +34,7 @@ final class RunningJobs {
     this.session = session;
     this.stack = stack;
     this.plan = plan;
-    deployed = StackServices.read(session.api(), stack);
+    StackServices deployed = StackServices.read(session.api(), stack);
     Map<String, Services.Service> services = deployed.all();
     ServiceOrder order = deployed.order();
     Set<String> awaited = new HashSet<>();
@@ -76,34 +75,10 @@ final class RunningJobs {
     return running;
   }
 
-  /**
-   * Ends the runs that wait for their first or next attempt. After a rollback, such a job would
-   * migrate the restored database under the old version.
-   */
-  void cancelWaiting() {
-    for (Rollout job : read(_ -> true)) {
-      String name = job.service().spec().name();
-      if (job.hasRunningAttempt() || !job.isUnfinishedJob(session.clock().now())) {
-        continue;
-      }
-      if (isGlobal(job)) {
-        session
-            .err()
-            .println(
-                "WARNING: job %1$s has not finished, and may still run: `meshctl service rm %1$s` prevents that"
-                    .formatted(name));
-      } else {
-        deployed.change(
-            name, spec -> spec.withObject("/Mode/ReplicatedJob").put("TotalCompletions", 0));
-        session.err().println("Job %s has not finished, and is cancelled".formatted(name));
-      }
-      jobs.remove(name);
-    }
-  }
-
-  private static boolean isGlobal(Rollout job) {
-    Services.ServiceMode mode = job.service().spec().mode();
-    return mode != null && mode.globalJob() != null;
+  static String howToStop(Rollout job) {
+    String name = job.service().spec().name();
+    return "if it is safe to interrupt, stop it with `meshctl service %s`"
+        .formatted(job.isGlobal() ? "rm " + name : "scale " + name + "=0");
   }
 
   private boolean needs(String job, String name) {
@@ -111,16 +86,17 @@ final class RunningJobs {
   }
 
   private List<Rollout> running(Predicate<String> concerned) {
-    return read(concerned).stream().filter(Rollout::hasRunningAttempt).toList();
-  }
 
-  private List<Rollout> read(Predicate<String> concerned) {
     List<String> names = jobs.keySet().stream().filter(concerned).toList();
     if (names.isEmpty()) {
       return List.of();
     }
     Map<String, Rollout> all = new RolloutReader(session.api()).stack(stack, List.of());
-    return names.stream().filter(all::containsKey).map(all::get).toList();
+    return names.stream()
+        .filter(all::containsKey)
+        .map(all::get)
+        .filter(Rollout::hasRunningAttempt)
+        .toList();
   }
 
   private List<String> announce(List<Rollout> running) {
@@ -131,10 +107,8 @@ final class RunningJobs {
         session
             .err()
             .println(
-                "Waiting for the running job %s, on which other services depend. If it is safe to interrupt, stop it with `meshctl service %s`"
-                    .formatted(
-                        spec.name(),
-                        isGlobal(job) ? "rm " + spec.name() : "scale " + spec.name() + "=0"));
+                "Waiting for the running job %s, on which other services depend: %s"
+                    .formatted(spec.name(), howToStop(job)));
       }
     }
     return running.stream().map(job -> job.service().spec().name()).toList();

@@ -207,7 +207,7 @@ public final class StackDeploy extends CliCommand {
       watch.await(timeout, begunNanos);
     } catch (Failure e) {
       if (DeployTurn.wasSuperseded(e)) {
-        throw e;
+        throw new Failure(e.text() + stages.describeHeld("deploy"));
       }
       String cause =
           e.text()
@@ -218,8 +218,7 @@ public final class StackDeploy extends CliCommand {
         throw new Failure(cause);
       }
       session().err().println(cause);
-      throw new Failure(
-          new DeployUndo(run).afterFailure(service -> deployed.hasChanged(service, id)));
+      throw new Failure(new DeployUndo(run).afterFailure(id, deployed));
     }
     plan.finish();
     if (!detach) {

@@ -58,8 +58,19 @@ public final class StackStart extends CliCommand {
     DeployTurn turn = DeployTurn.take(api(), argument(0));
     StackServices services = StackServices.read(api(), argument(0));
     Map<String, Map<String, StartCondition>> dependencies = dependencies(services);
-    dependencies.keySet().forEach(name -> refuseMigration(services.get(name).spec()));
-    turn.begin();
+    // A service that was stopped for a migration holds back only those that need it.
+    List<Services.ServiceSpec> migrated =
+        dependencies.keySet().stream()
+            .map(name -> services.get(name).spec())
+            .filter(spec -> ComposeLabels.stoppedFor(spec) != null)
+            .toList();
+    ServiceOrder order = services.order();
+    for (Services.ServiceSpec spec : migrated) {
+      dependencies
+          .keySet()
+          .removeIf(name -> name.equals(spec.name()) || order.needs(name).contains(spec.name()));
+    }
+    turn.join();
     DeployedSpecs sent = new DeployedSpecs(api(), argument(0));
     TaskStops stops = new TaskStops(session());
     DeployStages stages =
@@ -90,6 +101,7 @@ public final class StackStart extends CliCommand {
               : "%s\nThese services were held back, and start when you repeat the command: %s"
                   .formatted(e.text(), String.join(", ", held)));
     }
+    migrated.forEach(StackStart::refuseMigration);
     if (!detach) {
       out()
           .println(

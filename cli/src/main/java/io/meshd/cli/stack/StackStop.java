@@ -100,6 +100,12 @@ public final class StackStop extends CliCommand {
       String name = one.service().spec().name();
       if (one.isUnfinishedJob(session().clock().now())) {
         session().err().println("WARNING: job " + name + " has not finished, and is not stopped");
+      } else if (ComposeLabels.stoppedFor(one.service().spec()) != null) {
+        session()
+            .err()
+            .println(
+                "WARNING: a deploy has stopped %s for a job, and only another deploy starts it"
+                    .formatted(name));
       } else if (names.contains(name) && one.hasOldTasks()) {
         session()
             .err()

@@ -27,6 +27,9 @@ final class UndoChoice {
   /** The names of those among them that somebody has edited. */
   final List<String> edited = new ArrayList<>();
 
+  /** The names of the jobs among them. */
+  final List<String> jobs = new ArrayList<>();
+
   private final boolean protectsData;
 
   /** {@code protectsData}: whether a service stays if its new image may have written data. */
@@ -42,6 +45,9 @@ final class UndoChoice {
     boolean stopped = ComposeLabels.isStopped(service.spec());
     // How the new version has ended does not tell whether the old one was meant to keep running.
     boolean once = Objects.requireNonNullElse(undo.ranOnce(), rollout.runsOnce() && !stopped);
+    if (service.jobStatus() != null) {
+      jobs.add(name);
+    }
     if (service.jobStatus() != null || once) {
       leave(name, "a rollback would run it again");
     } else if (undo.since() == Since.EDITED) {

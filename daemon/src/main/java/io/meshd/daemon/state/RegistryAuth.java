@@ -65,14 +65,8 @@ public record RegistryAuth(@JsonValue String header) {
 
   /** Host and port of the login's registry; empty if it names none. */
   public String registry() {
-    String address = "";
-    // As in the Engine, a field's name matches in any case, and the last one counts.
-    for (Map.Entry<String, JsonNode> field : fields().properties()) {
-      if (field.getKey().equalsIgnoreCase(ADDRESS)) {
-        address = field.getValue().asText("");
-      }
-    }
-    return canonical(address.replaceFirst("^(\\w+://)?([^/]*@)?", "").replaceFirst("/.*", ""));
+    return canonical(
+        field(ADDRESS).replaceFirst("^(\\w+://)?([^/]*@)?", "").replaceFirst("/.*", ""));
   }
 
   /** The image of a task; empty for a process. */
@@ -100,6 +94,21 @@ public record RegistryAuth(@JsonValue String header) {
   private static String canonical(String registry) {
     String name = registry.toLowerCase(Locale.ROOT).replaceFirst(":443$", "");
     return HUB_ALIASES.contains(name) ? HUB : name;
+  }
+
+  public boolean hasUserOf(RegistryAuth other) {
+    return field("username").equals(other.field("username"));
+  }
+
+  /** As in the Engine, a field's name matches in any case, and the last one counts. */
+  private String field(String name) {
+    String value = "";
+    for (Map.Entry<String, JsonNode> field : fields().properties()) {
+      if (field.getKey().equalsIgnoreCase(name)) {
+        value = field.getValue().asText("");
+      }
+    }
+    return value;
   }
 
   private ObjectNode fields() {

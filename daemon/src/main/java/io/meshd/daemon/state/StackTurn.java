@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ticket of the newest deploy or rollback, which alone may still write
  * @param deploy the ID of the newest deploy; null in a service that was created since it began
- * @param digest of all specs of that deploy, by which a repetition is recognized. Null once a
- *     rollback has undone it for this service
+ * @param digest of all specs of that deploy, by which a repetition is recognized
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StackTurn(long ticket, @Nullable String deploy, @Nullable String digest) {}

@@ -50,7 +50,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
   private final Map<String, Long> scaled = new HashMap<>();
   private final Set<String> undone = new HashSet<>();
 
-  /** The files of the last deploy; empty once it is undone. */
+  /** The files of the last deploy. */
   private Map<String, Integer> lastFile = Map.of();
 
   /** When each running attempt of the migration was first seen. */
@@ -175,7 +175,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
     }
     lastFile = Map.copyOf(file);
     // A repetition that overwrites an edit leaves that service's rollback to a person.
-    before.keySet().removeIf(name -> repeats && undo.containsKey(name));
+    before.keySet().removeIf(name -> repeats && undo.containsKey(name) && edited.contains(name));
     undo.putAll(before);
     before.keySet().forEach(edited::remove);
     before.keySet().forEach(undone::remove);
@@ -197,9 +197,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
       }
     }
     MeshctlResult result = command("stack rollback s");
-    if (!edited.containsAll(undo.keySet())) {
-      lastFile = Map.of();
-    }
+
     SERVICES.forEach(name -> assertEquals(expected.get(name), version(name), name));
     stopped.forEach(name -> assertTrue(isStopped(name) && result.err().contains(name), name));
     scaled.forEach((name, count) -> assertEquals(count, replicas(name), name));

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.view.NodeSecrets;
 import io.meshd.daemon.tasks.reconcile.NeededImages;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
@@ -383,12 +384,76 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
+  void retryAfterAPartialRollbackIsStillTheSameRelease() {
+    String file =
+        "{db: {TaskTemplate: {ContainerSpec: {Image: 'db:%s', Mounts: [{Type: volume, Source: rows, Target: /d}]}}}, app: {Script: %s}}";
+    givenStack(file.formatted(1, "v1"));
+    for (int attempt = 0; attempt < 2; attempt++) {
+      deploy(file.formatted(2, "run=3s exit=1"), "--rollback-on-failure").assertFails("s_db stays");
+    }
+    meshctl("stack rollback s");
+    assertEquals("db:1", spec("s_db").at("/TaskTemplate/ContainerSpec/Image").asText());
+  }
+
+  @Test
+  void allowListThatIsSetBetweenTwoAttemptsDoesNotSplitTheRelease() {
+    String project =
+        """
+        db: {command: [%s]}
+        migrate: {command: [run=30s], depends_on: {db: {}}}
+        web: {command: [%1$s], ports: [{target: 80, published: '8080', protocol: tcp}], depends_on: {migrate: {condition: service_completed_successfully}}}
+        """;
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("v2"), "--timeout 10s").assertFails("held back");
+    meshctl("service update -d --publish-add published=8080,target=80,allow=10.0.0.0/8 s_web");
+    compose(project.formatted("v2")).orFail();
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_db"));
+    assertTrue(spec("s_web").toString().contains("10.0.0.0/8"));
+  }
+
+  @Test
+  void startThatChangesNothingLeavesARunningDeployAlone() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    after(10, () -> meshctl("stack start s db"));
+    deploy(RELEASE.formatted("run=30s", "v2", "v1")).assertPrints("is deployed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"u, 2", "other, 1"})
+  void passwordThatTheDeployHasRotatedStaysUnlessItIsAnotherUsers(String user, String kept)
+      throws IOException {
+    givenStack("web: {Script: v0}");
+    for (String version : List.of("1", "2")) {
+      JsonNode service = get("/services/s_web");
+      service.withObject("/Spec/TaskTemplate/ContainerSpec").put("Image", "web:" + version);
+      var _ =
+          new ApiClient("unix://" + socket)
+              .post(
+                  "/services/s_web/update?deploy=%s&version=%s"
+                      .formatted(version, service.at("/Version/Index")),
+                  Map.of("X-Registry-Auth", login(version.equals("1") ? "u" : user, version)),
+                  service.path("Spec"),
+                  JsonNode.class);
+    }
+    meshctl("stack rollback s");
+    assertEquals(new RegistryAuth(login("u", kept)), machine.service("s_web").registryAuth());
+  }
+
+  private static String login(String user, String password) {
+    String json = "{\"username\":\"%s\",\"password\":\"%s\",\"serveraddress\":\"docker.io\"}";
+    return Base64.getUrlEncoder()
+        .encodeToString(json.formatted(user, password).getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
   void failedRepetitionDoesNotUndoTheDeployThatItRepeats() {
     givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
     givenStack(RELEASE.formatted("run=1s", "v2", "v1"));
     scriptNewTasks("exit=1");
     deploy(RELEASE.formatted("run=1s", "v2", "v1"), "--rollback-on-failure")
-        .assertFails("no further service was rolled back");
+        .assertFails(
+            "no further service was rolled back", "s_api stays as it is: an earlier deploy");
     assertEquals(List.of("v2"), runningScripts("s_api"));
   }
 
@@ -402,6 +467,7 @@ class StackRollbackTest extends ComposeOnSimulation {
     MeshctlResult result = run("stack rollback s");
     result.assertPrints("nothing to roll back");
     assertTrue(result.err().contains("s_app stays stopped"), result::toString);
+    run("stack start s").assertFails("a deploy has stopped s_app");
     assertEquals("v2", spec("s_app").at("/TaskTemplate/ContainerSpec/Args/0").asText());
   }
 

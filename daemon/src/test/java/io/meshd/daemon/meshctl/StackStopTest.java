@@ -248,7 +248,7 @@ class StackStopTest extends ComposeOnSimulation {
 
     assertTrue(run("stack stop s db").err().contains("job s_migrate has not finished"));
     run("stack start s").assertFails("may have migrated its data");
-    assertRunning("0 0", "db", "app");
+    assertRunning("1 0", "db", "app");
   }
 
   @Test

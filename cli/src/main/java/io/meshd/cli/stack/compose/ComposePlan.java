@@ -457,7 +457,7 @@ public final class ComposePlan implements DeployPlan {
 
   @Override
   public Collection<JsonNode> specs() {
-    return services.values().stream().<JsonNode>map(service -> service.spec).toList();
+    return services.values().stream().map(ServiceSender::withoutFlags).toList();
   }
 
   @Override

@@ -62,15 +62,31 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
   private static void copy(JsonNode from, ObjectNode to, Predicate<ServiceSetting> which) {
     for (ServiceSetting setting : ServiceSetting.values()) {
       JsonNode value = setting.get(from);
-      boolean ofFile =
-          OF_THE_FILE.contains(setting)
-              || (setting == ServiceSetting.ALLOW
-                  && value.size() == 1
-                  && PortSettings.FAMILIES.containsValue(value.path(0).asText()));
-      if (which.test(setting) && !ofFile && !value.isMissingNode()) {
+      if (which.test(setting) && isFlag(setting, value)) {
         setting.set(to, value);
       }
     }
+  }
+
+  private static boolean isFlag(ServiceSetting setting, JsonNode value) {
+    return !value.isMissingNode()
+        && !OF_THE_FILE.contains(setting)
+        && !(setting == ServiceSetting.ALLOW
+            && value.size() == 1
+            && PortSettings.FAMILIES.containsValue(value.path(0).asText()));
+  }
+
+  /** The planned spec without what {@link #keepFlags} has added. */
+  static JsonNode withoutFlags(PlannedService service) {
+    ObjectNode spec = service.spec.deepCopy();
+    for (ServiceSetting setting : ServiceSetting.values()) {
+      for (JsonNode owner : setting.ofPort() ? spec.at("/EndpointSpec/Ports") : List.of(spec)) {
+        if (isFlag(setting, setting.get(owner))) {
+          setting.remove((ObjectNode) owner);
+        }
+      }
+    }
+    return spec;
   }
 
   /**

@@ -104,7 +104,10 @@ final class DeployReversal {
     return restored(service, undo, before);
   }
 
-  /** A login that was set since the deploy stays, if it is for the restored image's registry. */
+  /**
+   * The present login stays if it is for the restored image's registry, unless the deploy has
+   * changed the user. The earlier password or token may have been revoked.
+   */
   static RegistryAuth login(ServiceRecord service, ServiceSpec restored) {
     UndoPoint undo = Objects.requireNonNull(service.undoPoint());
     RegistryAuth present = service.registryAuth();
@@ -112,7 +115,7 @@ final class DeployReversal {
     boolean keeps =
         present == null
             ? undo.newLogin()
-            : (undo.newLogin() || earlier == null)
+            : (undo.newLogin() || earlier == null || present.hasUserOf(earlier))
                 && present
                     .boundTo(RegistryAuth.imageOf(service.spec().taskTemplate()))
                     .isFor(RegistryAuth.imageOf(restored.taskTemplate()));

@@ -87,10 +87,7 @@ final class DeployTransitions {
   /** Replaces the mark that {@link PreviousSpec} has set by the rules of meshd 0.9. */
   static void onUpdate(
       Draft draft, ServiceRecord old, ServiceRecord.Edit edit, Command.UpdateService command) {
-    StackTurn turn = turn(old, command.ticket());
-    boolean undoes = command.release() == Command.Release.UNDONE;
-    edit.stackTurn =
-        undoes && turn != null ? new StackTurn(turn.ticket(), turn.deploy(), null) : turn;
+    edit.stackTurn = turn(old, command.ticket());
     DeployMark mark = old.deploy();
     UndoPoint undo = old.undoPoint();
     long replicas = ServiceSpecs.replicas(edit.spec);
@@ -162,7 +159,7 @@ final class DeployTransitions {
             && !PeriodicWork.publishesPorts(spec)
             && tasks.stream().anyMatch(DeployTransitions::hasCompleted)
             && tasks.stream().allMatch(task -> hasCompleted(task) || !task.wanted());
-    return new UndoPoint(spec, old.registryAuth(), ranOnce, replicas);
+    return new UndoPoint(spec, old.registryAuth(), tasks.isEmpty() ? null : ranOnce, replicas);
   }
 
   private static boolean hasCompleted(TaskRecord task) {
