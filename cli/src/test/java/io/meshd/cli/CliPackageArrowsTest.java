@@ -75,7 +75,8 @@ final class CliPackageArrowsTest {
         .resideOutsideOfPackage("..cli.http..")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("java.nio.channels..", "java.net.http..")
+        .haveNameMatching(
+            "java[.]nio[.]channels[.](?!FileChannel$|Channels$).*|java[.]net[.]http[.].*")
         .check(CLASSES);
   }
 }

@@ -24,6 +24,7 @@ final class DeployUndo {
   /** The stack's services, by name. */
   private final Map<String, Services.Service> services;
 
+  /** Whether this command has superseded the earlier ones already. */
   private boolean begun;
 
   DeployUndo(DeployRun run) {
@@ -47,8 +48,7 @@ final class DeployUndo {
               + String.join("\n  ", plan.errors()));
     }
     if (!dryRun && !begun) {
-      // Only a rollback that has passed its checks supersedes a deploy, which may have written
-      // since.
+      // Only a rollback that passes its checks supersedes a deploy. That may have written since.
       turn.begin();
       DeployUndo again = new DeployUndo(run);
       if (!again.services.equals(services)) {
@@ -162,8 +162,9 @@ final class DeployUndo {
                     .formatted(job, ComposeLabels.STOPPED_FOR, name));
           } else if (ComposeLabels.isStopped(service.spec())) {
             // The response to an update has this warning.
-            if (step == null || !step.needsUpdate())
+            if (step == null || !step.needsUpdate()) {
               warn(name, "run `meshctl stack start %s %s` to start it".formatted(stack, name));
+            }
           } else if (step != null && DeployedSpecs.replicas(step.spec()) == 0) {
             warn(name, "it has 0 replicas");
           }

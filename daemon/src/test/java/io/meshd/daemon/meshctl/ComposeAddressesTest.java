@@ -172,8 +172,8 @@ class ComposeAddressesTest extends ComposeOnSimulation {
     assertEquals(List.of(), virtualIps());
     assertEquals(vip, addresses(task()));
 
-    assertUnchangedAfter(() -> assertFalse(compose(project).err().contains("replaces")));
-    assertUnchangedAfter(() -> compose(project, "db").orFail());
+    assertUpdatesNothing(() -> assertFalse(compose(project).err().contains("replaces")));
+    assertUpdatesNothing(() -> compose(project, "db").orFail());
   }
 
   @Test

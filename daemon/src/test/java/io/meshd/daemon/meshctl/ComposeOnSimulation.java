@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
 import io.meshd.api.DefaultHostIps;
 import io.meshd.api.NodeContainer;
@@ -11,6 +12,8 @@ import io.meshd.api.Paths;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.List;
 import java.util.Map;
@@ -109,6 +112,17 @@ abstract class ComposeOnSimulation extends MeshctlOnSimulation {
   /** The names of all services, separated by spaces. */
   String services() {
     return meshctl("service ls --format {{.Name}}").replace('\n', ' ');
+  }
+
+  /** For a command that stores its ticket, and must change nothing else in services and tasks. */
+  void assertUpdatesNothing(Runnable command) {
+    pass(60);
+    ClusterState before = machine.state();
+    command.run();
+    assertEquals(before.tasks(), machine.state().tasks());
+    assertEquals(
+        Maps.transformValues(before.services(), ServiceRecord::withoutBookkeeping),
+        Maps.transformValues(machine.state().services(), ServiceRecord::withoutBookkeeping));
   }
 
   void assertUnchangedAfter(Runnable command) {

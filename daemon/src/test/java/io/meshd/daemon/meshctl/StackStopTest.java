@@ -55,21 +55,13 @@ class StackStopTest extends ComposeOnSimulation {
     after(5, () -> assertRunning("1 1", "db", "app"));
     run("stack stop s").assertTookSeconds(8, 11);
     assertRunning("0 0", "db", "app");
-    assertUpdatesNoService("stack stop s");
+    assertUpdatesNothing(() -> meshctl("stack stop s"));
 
     after(15, () -> assertRunning("1 0", "db", "app"));
     run("stack start s").assertPrints("Stack s is started");
     assertRunning("1 1", "db", "app");
     assertEquals(tasks, tasks());
-    assertUpdatesNoService("stack start s");
-  }
-
-  private void assertUpdatesNoService(String command) {
-    String versions = "service inspect -f {{.Version.Index}} s_db s_app";
-    pass(60);
-    String before = meshctl(versions);
-    meshctl(command);
-    assertEquals(before, meshctl(versions));
+    assertUpdatesNothing(() -> meshctl("stack start s"));
   }
 
   @Test
