@@ -146,6 +146,12 @@ final class DeployStages {
     return held.isEmpty();
   }
 
+  /** A line for an error that names the held services which were stopped for others; or empty. */
+  String describeStopped() {
+    List<String> names = held.keySet().stream().filter(stopped::contains).toList();
+    return names.isEmpty() ? "" : "\nThese stay stopped until then: " + String.join(", ", names);
+  }
+
   boolean mayDetach() {
     return detach && allSent();
   }

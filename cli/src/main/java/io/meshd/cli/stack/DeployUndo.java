@@ -90,7 +90,14 @@ final class DeployUndo {
   String afterFailure(String id, DeployedSpecs deployed) {
     UndoChoice choice = choose(one -> deployed.hasChanged(one, id), true);
     // An earlier attempt may have succeeded long ago, so only a person undoes that.
-    choose(one -> isOf(id, one) && !deployed.hasChanged(one, id), false).steps.stream()
+    UndoChoice earlier = choose(one -> isOf(id, one) && !deployed.hasChanged(one, id), false);
+    earlier.edited.forEach(
+        name ->
+            choice.leave(
+                name,
+                "somebody has changed it after an earlier deploy of the same files. `meshctl service rollback %s` restores its previous spec"
+                    .formatted(name)));
+    earlier.steps.stream()
         .filter(step -> !step.undone())
         .forEach(
             step ->
@@ -98,6 +105,7 @@ final class DeployUndo {
                     step.name(),
                     "an earlier deploy of the same files has changed it, which `meshctl stack rollback %s` undoes"
                         .formatted(stack)));
+    choice.jobs.addAll(deployed.names()); // also those that it has only run again
     RollbackPlan plan = plan(choice);
     plan.errors().forEach(error -> choice.left.add("Cannot roll back " + error));
     if (choice.steps.removeIf(plan::refuses)) {

@@ -207,7 +207,7 @@ public final class StackDeploy extends CliCommand {
       watch.await(timeout, begunNanos);
     } catch (Failure e) {
       if (DeployTurn.wasSuperseded(e)) {
-        throw new Failure(e.text() + stages.describeHeld("deploy"));
+        throw new Failure(e.text() + stages.describeHeld("deploy") + stages.describeStopped());
       }
       String cause =
           e.text()

@@ -27,7 +27,7 @@ final class UndoChoice {
   /** The names of those among them that somebody has edited. */
   final List<String> edited = new ArrayList<>();
 
-  /** The names of the jobs among them. */
+  /** The names of the jobs whose runs the deploy has started. Other names are ignored. */
   final List<String> jobs = new ArrayList<>();
 
   private final boolean protectsData;

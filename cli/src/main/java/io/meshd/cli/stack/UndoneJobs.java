@@ -17,6 +17,7 @@ final class UndoneJobs {
   private final StackServices stack;
   private final Set<String> names;
   private final Set<String> warned = new HashSet<>();
+  private boolean hasRead;
 
   UndoneJobs(Session session, StackServices stack, Collection<String> names) {
     this.session = session;
@@ -24,16 +25,20 @@ final class UndoneJobs {
     this.names = new HashSet<>(names);
   }
 
-  /** Cancels those that wait for their first or next attempt, and warns of those that run. */
+  /**
+   * Cancels those that wait for their first or next attempt. It warns of the stack's other
+   * unfinished jobs, because a deploy that only reruns a job leaves no record of that.
+   */
   void cancelWaiting() {
-    if (names.isEmpty()) {
+    if (names.isEmpty() && hasRead) {
       return;
     }
+    hasRead = true;
     for (Rollout job : new RolloutReader(session.api()).stack(stack.stack(), List.of()).values()) {
       String name = job.service().spec().name();
-      if (!names.contains(name) || !job.isUnfinishedJob(session.clock().now())) {
+      if (!job.isUnfinishedJob(session.clock().now())) {
         names.remove(name);
-      } else if (!job.hasRunningAttempt() && !job.isGlobal()) {
+      } else if (names.contains(name) && !job.hasRunningAttempt() && !job.isGlobal()) {
         stack.change(
             name, spec -> spec.withObject("/Mode/ReplicatedJob").put("TotalCompletions", 0));
         names.remove(name);
@@ -44,7 +49,7 @@ final class UndoneJobs {
         session
             .err()
             .println(
-                "WARNING: job %s of that deploy has not finished, and may be tried again: %s"
+                "WARNING: job %s has not finished, and may run beside the restored services: %s"
                     .formatted(name, RunningJobs.howToStop(job)));
       }
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param scaled whether somebody has set another count since
  * @param newLogin whether somebody has set another login since
  * @param edited whether anything else has changed since, if only by a rollback
+ * @param undone whether {@code stack rollback} has restored the spec, whatever has happened since
  * @param previousEdited the same for the service's previous spec, which {@code service rollback}
  *     restores
  */
@@ -29,6 +30,7 @@ public record UndoPoint(
     boolean scaled,
     boolean newLogin,
     boolean edited,
+    boolean undone,
     boolean previousEdited) {
 
   /** The point of a deploy that has just sent that many replicas. */
@@ -37,15 +39,24 @@ public record UndoPoint(
       @Nullable RegistryAuth registryAuth,
       @Nullable Boolean ranOnce,
       long replicas) {
-    this(spec, registryAuth, ranOnce, false, replicas, false, false, false, true);
+    this(spec, registryAuth, ranOnce, false, replicas, false, false, false, false, true);
   }
 
   public UndoPoint asOutdated() {
-    return new UndoPoint(null, null, null, true, replicas, false, false, false, false);
+    return new UndoPoint(null, null, null, true, replicas, false, false, false, false, false);
   }
 
   public UndoPoint with(Services.ServiceSpec other) {
     return new UndoPoint(
-        other, registryAuth, ranOnce, outdated, replicas, scaled, newLogin, edited, previousEdited);
+        other,
+        registryAuth,
+        ranOnce,
+        outdated,
+        replicas,
+        scaled,
+        newLogin,
+        edited,
+        undone,
+        previousEdited);
   }
 }

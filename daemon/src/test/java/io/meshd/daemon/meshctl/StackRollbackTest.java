@@ -413,6 +413,36 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
+  void failedRedeployAfterARollbackAndAHotfixReturnsToTheHotfix() {
+    givenStack(WEB.formatted("v1", 1));
+    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
+    meshctl("service update --args v9 s_web");
+    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
+    assertEquals(List.of("v9"), runningScripts("s_web"));
+  }
+
+  @Test
+  void eachFailedAttemptCancelsItsWaitingMigration() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    for (int attempt = 0; attempt < 2; attempt++) {
+      deploy(
+              RELEASE.formatted("v2 run=100s", "v2", "start=never"),
+              "--timeout 30s --rollback-on-failure")
+          .assertFails("s_migrate has not finished, and is cancelled");
+      pass(30);
+      assertEquals(List.of(), running("s_migrate"));
+    }
+  }
+
+  @Test
+  void rollbackWarnsOfAWaitingJobThatTheDeployHasNotChanged() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    deploy(RELEASE.formatted("run=1s", "v2", "start=never"), "--timeout 30s").assertFails("held");
+    String warnings = run("stack rollback s").err();
+    assertTrue(warnings.contains("WARNING: job s_migrate has not finished"), warnings);
+  }
+
+  @Test
   void startThatChangesNothingLeavesARunningDeployAlone() {
     givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
     after(10, () -> meshctl("stack start s db"));

@@ -48,8 +48,9 @@ final class DeployReversal {
       return Command.Release.UNDONE;
     }
     // A repeated deploy that overwrites an edit must not make the edited spec the one to restore.
-    Deploys.Undo undo =
-        service.deploy() != null && service.deploy().id().equals(deploy) ? describe(service) : null;
+    UndoPoint point = service.undoPoint();
+    boolean repeats = service.deploy() != null && service.deploy().id().equals(deploy);
+    Deploys.Undo undo = repeats && point != null && !point.undone() ? describe(service) : null;
     if (undo != null && (undo.since() == Since.EDITED || undo.since() == Since.CREATED)) {
       return Command.Release.SAME;
     }

@@ -135,6 +135,7 @@ final class DeployTransitions {
         deploys ? undo.scaled() && replicas != ofFile : undo.scaled() || scales,
         undo.newLogin() || newLogin,
         restoresPrevious ? undo.previousEdited() : undo.edited() || !sameRelease,
+        undo.undone() || undoes,
         Objects.equals(edit.previousSpec, old.previousSpec())
             ? undo.previousEdited()
             : undo.edited());

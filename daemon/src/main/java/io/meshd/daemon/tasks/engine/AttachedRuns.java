@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class AttachedRuns {
   private static final Pattern CALL = Pattern.compile("/containers/([^/]+)/(attach|wait)");
 
-  /** The container of each attach that is being relayed, by a latch that opens at its end. */
-  private final Map<CountDownLatch, String> open = new ConcurrentHashMap<>();
+  /** By container: a latch that opens at the end of its newest attach, while that is relayed. */
+  private final Map<String, CountDownLatch> open = new ConcurrentHashMap<>();
 
   /** Notes the call if it is an attach. Run the result, at least once, when its output is sent. */
   Runnable note(String path) {
@@ -31,9 +31,9 @@ final class AttachedRuns {
       return () -> {};
     }
     CountDownLatch end = new CountDownLatch(1);
-    open.put(end, container);
+    open.put(container, end);
     return () -> {
-      open.remove(end);
+      open.remove(container, end);
       end.countDown();
     };
   }
@@ -59,12 +59,9 @@ final class AttachedRuns {
     }
     String head = read.toString();
     client.write(head.getBytes(StandardCharsets.ISO_8859_1));
-    if (head.startsWith("HTTP/1.1 200 ")) {
-      for (Map.Entry<CountDownLatch, String> attach : Map.copyOf(open).entrySet()) {
-        if (attach.getValue().equals(container)) {
-          attach.getKey().await();
-        }
-      }
+    CountDownLatch attach = open.get(container);
+    if (attach != null && head.startsWith("HTTP/1.1 200 ")) {
+      attach.await();
     }
   }
 
