@@ -16,13 +16,13 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.view.NodeSecrets;
 import io.meshd.daemon.tasks.reconcile.NeededImages;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -471,9 +471,11 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   private static String login(String user, String password) {
-    String json = "{\"username\":\"%s\",\"password\":\"%s\",\"serveraddress\":\"docker.io\"}";
-    return Base64.getUrlEncoder()
-        .encodeToString(json.formatted(user, password).getBytes(StandardCharsets.UTF_8));
+    byte[] json =
+        Json.bytes(
+            new TreeMap<>(
+                Map.of("username", user, "password", password, "serveraddress", "docker.io")));
+    return Base64.getUrlEncoder().encodeToString(json);
   }
 
   @Test

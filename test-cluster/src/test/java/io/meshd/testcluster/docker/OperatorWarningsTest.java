@@ -2,7 +2,6 @@ package io.meshd.testcluster.docker;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
@@ -74,7 +73,7 @@ class OperatorWarningsTest {
 
   @Test
   @Order(2)
-  void failedDeployShowsTheLogOnlyOnATerminal() throws IOException {
+  void failedDeployShowsTheLogAlsoWithoutATerminal() throws IOException {
     Path file = cluster.state().resolve("crashing.yml");
     Files.writeString(
         file,
@@ -88,8 +87,7 @@ class OperatorWarningsTest {
         """);
     String deploy = "stack deploy --resolve-image never -c " + file + " crashing";
     CommandResult piped = cluster.meshctl("n1", deploy.split(" ", -1));
-    assertTrue(piped.err().contains("`meshctl service logs "), piped.toString());
-    assertFalse(piped.toString().contains("wrong password"), piped.toString());
+    assertTrue(piped.exitCode() == 1 && piped.err().contains("| wrong password"), piped.toString());
     CommandResult shown = onTerminal("", deploy);
     assertTrue(shown.exitCode() == 1 && shown.out().contains("| wrong password"), shown.toString());
     meshctl("stack rm crashing");
