@@ -57,7 +57,7 @@ record DeployRun(Session session, String stack, boolean quiet, boolean detach, G
         .waitingFor(jobs::inTheWayOf);
   }
 
-  private void report(String line) {
+  void report(String line) {
     // On a terminal, a further line would displace those of the progress.
     if (quiet || detach || !session.terminal()) {
       session.out().println(line);

@@ -4,7 +4,6 @@ import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.stack.compose.ComposeOptions;
 import io.meshd.cli.stack.compose.ComposePlan;
 import io.meshd.cli.stack.file.StackFilePlan;
@@ -17,6 +16,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -73,10 +73,7 @@ public final class StackDeploy extends CliCommand {
   @Option(names = "--prune", description = "Prune services that are no longer referenced")
   boolean prune;
 
-  @Option(
-      names = {"-q", "--quiet"},
-      description = "Suppress progress output")
-  boolean quiet;
+  @Mixin WaitFlags waiting = new WaitFlags();
 
   @Option(
       names = "--resolve-image",
@@ -92,13 +89,6 @@ public final class StackDeploy extends CliCommand {
   boolean rollbackOnFailure;
 
   @Option(
-      names = "--timeout",
-      paramLabel = "duration",
-      description =
-          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default: wait as long as there is progress)")
-  GoDuration timeout = new GoDuration(0);
-
-  @Option(
       names = "--with-registry-auth",
       description = "Send registry authentication details to Swarm agents")
   boolean withRegistryAuth;
@@ -110,19 +100,17 @@ public final class StackDeploy extends CliCommand {
 
   @Override
   public int run() {
-    if (timeout.nanos() < 0) {
-      throw new Failure("--timeout must not be negative");
-    }
+    DeployRun run = waiting.run(session(), argument(0), detach);
     if (rollbackOnFailure && detach) {
       throw new Failure("--rollback-on-failure must wait for the result: leave out --detach");
     }
     if (resolveImage != null && !List.of("always", "changed", "never").contains(resolveImage)) {
       throw new Failure("--resolve-image must be always, changed or never");
     }
-    return compose ? deployProject() : deployStackFile();
+    return compose ? deployProject(run) : deployStackFile(run);
   }
 
-  private int deployProject() {
+  private int deployProject(DeployRun run) {
     DeployTurn turn = turn();
     ComposePlan checked =
         ComposePlan.of(
@@ -139,15 +127,15 @@ public final class StackDeploy extends CliCommand {
                 acceptData,
                 prune));
     long begun = session().clock().nanoTime();
-    DeployPlan plan = dryRun ? checked : checked.withImages(timeout);
+    DeployPlan plan = dryRun ? checked : checked.withImages(run.timeout());
     DeployedSpecs deployed = new DeployedSpecs(api(), argument(0));
     if (acceptData) {
       deployed.expectMoves();
     }
-    return carryOut(plan, turn, deployed, begun);
+    return carryOut(run, plan, turn, deployed, begun);
   }
 
-  private int deployStackFile() {
+  private int deployStackFile(DeployRun run) {
     if (arguments.size() > 1) {
       throw new Failure("only a deploy with --compose takes services after the stack's name");
     }
@@ -181,7 +169,8 @@ public final class StackDeploy extends CliCommand {
     if (plan.isEmpty() && ComposeHint.helps(docker.lastErrors())) {
       session().err().println(ComposeHint.TEXT);
     }
-    return plan.map(one -> carryOut(one, turn, deployed, session().clock().nanoTime())).orElse(1);
+    return plan.map(one -> carryOut(run, one, turn, deployed, session().clock().nanoTime()))
+        .orElse(1);
   }
 
   private DeployTurn turn() {
@@ -189,22 +178,22 @@ public final class StackDeploy extends CliCommand {
   }
 
   /** Applies the plan and watches the result. {@code begunNanos}: the start of the timeout. */
-  private int carryOut(DeployPlan plan, DeployTurn turn, DeployedSpecs deployed, long begunNanos) {
+  private int carryOut(
+      DeployRun run, DeployPlan plan, DeployTurn turn, DeployedSpecs deployed, long begunNanos) {
     if (dryRun) {
       plan.printDryRun();
       return 0;
     }
 
     turn.begin();
-    DeployRun run = new DeployRun(session(), argument(0), quiet, detach, timeout);
     RunningJobs jobs = run.prepare(plan, begunNanos);
     String id =
         turn.announce(
             session().clock().now().toEpochMilli() + "-" + Long.toHexString(begunNanos), plan);
     DeployStages stages = run.stages(plan, jobs, deployed, id);
-    StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, quiet);
+    StackWatch watch = new StackWatch(session(), argument(0), deployed, stages, run.quiet());
     try {
-      watch.await(timeout, begunNanos);
+      watch.await(run.timeout(), begunNanos);
     } catch (Failure e) {
       if (DeployTurn.wasSuperseded(e)) {
         throw new Failure(e.text() + stages.describeHeld("deploy") + stages.describeStopped());

@@ -2,9 +2,8 @@ package io.meshd.cli.stack;
 
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
-import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -16,23 +15,13 @@ import picocli.CommandLine.Option;
 public final class StackRollback extends CliCommand {
   @Option(
       names = {"-d", "--detach"},
-      description = "Exit immediately instead of waiting for the stack services to converge")
+      description = "Exit when the last service has been told to roll back")
   boolean detach;
 
   @Option(names = "--dry-run", description = "Print what would change, and change nothing")
   boolean dryRun;
 
-  @Option(
-      names = {"-q", "--quiet"},
-      description = "Suppress progress output")
-  boolean quiet;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "duration",
-      description =
-          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default: wait as long as there is progress)")
-  GoDuration timeout = new GoDuration(0);
+  @Mixin WaitFlags waiting = new WaitFlags();
 
   @Override
   public Arguments rule() {
@@ -41,13 +30,10 @@ public final class StackRollback extends CliCommand {
 
   @Override
   public int run() {
-    if (timeout.nanos() < 0) {
-      throw new Failure("--timeout must not be negative");
-    }
+    DeployRun run = waiting.run(session(), argument(0), detach);
     DeployTurn turn = DeployTurn.take(api(), argument(0));
 
-    new DeployUndo(new DeployRun(session(), argument(0), quiet, detach, timeout))
-        .last(turn, dryRun);
+    new DeployUndo(run).last(turn, dryRun);
     return 0;
   }
 }

@@ -9,7 +9,6 @@ import io.meshd.cli.command.ServiceOrder;
 import io.meshd.cli.command.TaskStops;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.stack.plan.StartCondition;
 import java.util.LinkedHashMap;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -32,17 +32,7 @@ public final class StackStart extends CliCommand {
       description = "Exit when the last service has been told to start")
   boolean detach;
 
-  @Option(
-      names = {"-q", "--quiet"},
-      description = "Suppress progress output")
-  boolean quiet;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "duration",
-      description =
-          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default: wait as long as there is progress)")
-  GoDuration timeout = new GoDuration(0);
+  @Mixin WaitFlags waiting = new WaitFlags();
 
   @Override
   public Arguments rule() {
@@ -51,9 +41,7 @@ public final class StackStart extends CliCommand {
 
   @Override
   public int run() {
-    if (timeout.nanos() < 0) {
-      throw new Failure("--timeout must not be negative");
-    }
+    DeployRun run = waiting.run(session(), argument(0), detach);
     long begun = session().clock().nanoTime();
     DeployTurn turn = DeployTurn.take(api(), argument(0));
     StackServices services = StackServices.read(api(), argument(0));
@@ -80,15 +68,12 @@ public final class StackStart extends CliCommand {
             name -> {
               services.change(name, spec -> start(spec, services.tasks(List.of(name)).tasks()));
               sent.onSent(name);
-              // On a terminal, a further line would displace those of the progress.
-              if (quiet || detach || !session().terminal()) {
-                out().println("Starting service " + name);
-                out().flush();
-              }
+              run.report("Starting service " + name);
             },
             detach);
     try {
-      new StackWatch(session(), argument(0), sent, stages, quiet).awaitStart(timeout, begun);
+      new StackWatch(session(), argument(0), sent, stages, run.quiet())
+          .awaitStart(run.timeout(), begun);
     } catch (Failure e) {
       if (DeployTurn.wasSuperseded(e)) {
         throw e;

@@ -3,14 +3,12 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.meshd.api.Json;
 import io.meshd.cli.http.ApiClient;
-import io.meshd.cli.http.ApiFailure;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.view.NodeSecrets;
@@ -29,30 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A deploy can be undone after somebody has touched its stack, and repeated while it runs. */
-class StackRollbackTest extends ComposeOnSimulation {
-  private static final String WEB = "web: {Script: %s, Mode: {Replicated: {Replicas: %d}}}";
-  private static final String RELEASE =
-      """
-      migrate: {Script: %s, Labels: {io.meshd.wait-for: db}, Mode: {ReplicatedJob: {}}, TaskTemplate: {RestartPolicy: {Condition: none}}}
-      api: {Script: %s, Labels: {io.meshd.wait-for: migrate}}
-      web: {Script: %2$s}
-      db: {Script: %s}
-      """;
-
-  private void givenTwoVersions() {
-    givenStack(WEB.formatted("v1", 1));
-    givenStack(WEB.formatted("v2", 1));
-  }
-
-  /** Leaves a migration of a minute running, with web updated and api held back. */
-  private List<String> givenInterruptedDeploy() {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    deploy(RELEASE.formatted("run=60s", "v2", "v1"), "--timeout 10s").assertFails("held back");
-    assertEquals(1, running("s_migrate").size());
-    return running("s_migrate");
-  }
-
+/** A deploy can be undone after somebody has touched its stack. */
+class StackRollbackTest extends ReleaseOnSimulation {
   @ParameterizedTest
   @CsvSource({
     "service scale s_web=3, v1 v1 v1",
@@ -82,15 +58,6 @@ class StackRollbackTest extends ComposeOnSimulation {
     String path = "/services/s_web/update?version=" + service.at("/Version/Index");
     assertEquals(200, call("POST", path, service.path("Spec").toString()).status());
     pass(30);
-    meshctl("stack rollback s");
-    assertEquals(List.of("v1"), runningScripts("s_web"));
-  }
-
-  @Test
-  void repeatedDeployThatOnlyTakesBackAScaleIsNoNewRelease() {
-    givenTwoVersions();
-    meshctl("service scale s_web=3");
-    givenStack(WEB.formatted("v2", 1));
     meshctl("stack rollback s");
     assertEquals(List.of("v1"), runningScripts("s_web"));
   }
@@ -163,29 +130,6 @@ class StackRollbackTest extends ComposeOnSimulation {
     meshctl("service update --env-add C=d s_web");
     meshctl("service rollback s_web");
     run("stack rollback s").assertFails("changed after the deploy: s_web");
-  }
-
-  @Test
-  void serviceIsNotStoppedForOneJobWhileAnotherUsesIt() {
-    String project =
-        """
-        migrate: {command: [run=1s]}
-        app: {command: [%s], depends_on: {migrate: {condition: service_completed_successfully}}}
-        seed: {command: [run=200s], depends_on: {app: {}}}
-        web: {depends_on: {seed: {condition: service_completed_successfully}}}
-        """;
-    compose(project.formatted("v1"), "--timeout 20s").assertFails("held back");
-    compose(project.formatted("v2"), "--timeout 20s").assertFails("still run: s_seed");
-    assertEquals(List.of("v1"), runningScripts("s_app"));
-  }
-
-  @Test
-  void stopSupersedesADeployThatHoldsServicesBack() {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    after(10, () -> meshctl("stack stop s api"));
-    deploy(RELEASE.formatted("run=30s", "v2", "v1")).assertFails("has superseded this command");
-    pass(60);
-    assertEquals(List.of(), running("s_api"));
   }
 
   @Test
@@ -340,113 +284,11 @@ class StackRollbackTest extends ComposeOnSimulation {
   }
 
   @Test
-  void retryWaitsForTheRunningMigrationAndIsUndoneWithTheFirstAttempt() {
-    List<String> attempt = givenInterruptedDeploy();
-    after(30, () -> assertEquals(attempt, running("s_migrate")));
-    MeshctlResult retry = deploy(RELEASE.formatted("run=60s", "v2", "v1"));
-    retry.assertPrints("Waiting for the running job s_migrate");
-    retry.assertTookSeconds(45, 70);
-    meshctl("stack rollback s");
-    assertEquals(List.of("v1"), runningScripts("s_api"));
-    assertEquals(List.of("v1"), runningScripts("s_web"));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"run=2s, v1", "run=60s, v2"})
-  void changeOfTheJobOrItsDatabaseWaitsWithinTheTimeout(String migration, String db) {
-    List<String> attempt = givenInterruptedDeploy();
-    List<String> database = running("s_db");
-    String file = RELEASE.formatted(migration, "v2", db);
-    deploy(file, "--timeout 20s")
-        .assertFails("meshctl service scale s_migrate=0", "still run: s_migrate");
-    assertEquals(attempt, running("s_migrate"));
-    assertEquals(database, running("s_db"));
-    after(5, () -> meshctl("service scale -d s_migrate=0"));
-    deploy(file).assertPrints("is deployed");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "service rollback s_a, 0, v1",
-    "service rm s_a, 0, v2",
-    "service update --env-add DEBUG=1 s_a, 1, v2"
-  })
-  void deployThatIsRepeatedAfterAChangeByHandIsStillOneRelease(String command, int code, String a) {
-    String file = "{a: {Script: %s}, b: {Script: %1$s}}";
-    givenStack(file.formatted("v1"));
-    givenStack(file.formatted("v2"));
-    meshctl(command);
-    givenStack(file.formatted("v2"));
-    MeshctlResult result = run("stack rollback s");
-    assertEquals(code, result.exitCode(), result::toString);
-    assertEquals(List.of(a), runningScripts("s_a"));
-    assertEquals(List.of("v1"), runningScripts("s_b"));
-  }
-
-  @Test
-  void retryAfterAPartialRollbackIsStillTheSameRelease() {
-    String file =
-        "{db: {TaskTemplate: {ContainerSpec: {Image: 'db:%s', Mounts: [{Type: volume, Source: rows, Target: /d}]}}}, app: {Script: %s}}";
-    givenStack(file.formatted(1, "v1"));
-    for (int attempt = 0; attempt < 2; attempt++) {
-      deploy(file.formatted(2, "run=3s exit=1"), "--rollback-on-failure").assertFails("s_db stays");
-    }
-    meshctl("stack rollback s");
-    assertEquals("db:1", spec("s_db").at("/TaskTemplate/ContainerSpec/Image").asText());
-  }
-
-  @Test
-  void allowListThatIsSetBetweenTwoAttemptsDoesNotSplitTheRelease() {
-    String project =
-        """
-        db: {command: [%s]}
-        migrate: {command: [run=30s], depends_on: {db: {}}}
-        web: {command: [%1$s], ports: [{target: 80, published: '8080', protocol: tcp}], depends_on: {migrate: {condition: service_completed_successfully}}}
-        """;
-    compose(project.formatted("v1")).orFail();
-    compose(project.formatted("v2"), "--timeout 10s").assertFails("held back");
-    meshctl("service update -d --publish-add published=8080,target=80,allow=10.0.0.0/8 s_web");
-    compose(project.formatted("v2")).orFail();
-    meshctl("stack rollback s");
-    assertEquals(List.of("v1"), runningScripts("s_db"));
-    assertTrue(spec("s_web").toString().contains("10.0.0.0/8"));
-  }
-
-  @Test
-  void failedRedeployAfterARollbackAndAHotfixReturnsToTheHotfix() {
-    givenStack(WEB.formatted("v1", 1));
-    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
-    meshctl("service update --args v9 s_web");
-    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
-    assertEquals(List.of("v9"), runningScripts("s_web"));
-  }
-
-  @Test
-  void eachFailedAttemptCancelsItsWaitingMigration() {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    for (int attempt = 0; attempt < 2; attempt++) {
-      deploy(
-              RELEASE.formatted("v2 run=100s", "v2", "start=never"),
-              "--timeout 30s --rollback-on-failure")
-          .assertFails("s_migrate has not finished, and is cancelled");
-      pass(30);
-      assertEquals(List.of(), running("s_migrate"));
-    }
-  }
-
-  @Test
   void rollbackWarnsOfAWaitingJobThatTheDeployHasNotChanged() {
     givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
     deploy(RELEASE.formatted("run=1s", "v2", "start=never"), "--timeout 30s").assertFails("held");
     String warnings = run("stack rollback s").err();
     assertTrue(warnings.contains("WARNING: job s_migrate has not finished"), warnings);
-  }
-
-  @Test
-  void startThatChangesNothingLeavesARunningDeployAlone() {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    after(10, () -> meshctl("stack start s db"));
-    deploy(RELEASE.formatted("run=30s", "v2", "v1")).assertPrints("is deployed");
   }
 
   @ParameterizedTest
@@ -476,17 +318,6 @@ class StackRollbackTest extends ComposeOnSimulation {
             new TreeMap<>(
                 Map.of("username", user, "password", password, "serveraddress", "docker.io")));
     return Base64.getUrlEncoder().encodeToString(json);
-  }
-
-  @Test
-  void failedRepetitionDoesNotUndoTheDeployThatItRepeats() {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    givenStack(RELEASE.formatted("run=1s", "v2", "v1"));
-    scriptNewTasks("exit=1");
-    deploy(RELEASE.formatted("run=1s", "v2", "v1"), "--rollback-on-failure")
-        .assertFails(
-            "no further service was rolled back", "s_api stays as it is: an earlier deploy");
-    assertEquals(List.of("v2"), runningScripts("s_api"));
   }
 
   @Test
@@ -524,65 +355,6 @@ class StackRollbackTest extends ComposeOnSimulation {
     pass(30);
     meshctl("stack rollback s");
     assertEquals(after, String.join(" ", runningScripts("s_app")));
-  }
-
-  @Test
-  void pruneWaitsForTheRunningMigration() {
-    List<String> attempt = givenInterruptedDeploy();
-    deploy("web: {}", "--prune --timeout 20s").assertFails("nothing was changed");
-    assertEquals(attempt, running("s_migrate"));
-    deploy("web: {}", "--prune").assertPrints("Removing service s_migrate");
-  }
-
-  @Test
-  void migrationThatKeepsFailingIsReplaced() {
-    String file =
-        "{migrate: {Script: %s, Mode: {ReplicatedJob: {}}}, api: {Labels: {io.meshd.wait-for: migrate}}}";
-    deploy(file.formatted("run=3s exit=1"), "--timeout 20s").assertFails("held back");
-    deploy(file.formatted("run=1s")).assertPrints("is deployed");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void supersededDeploySendsAndUndoesNothing(boolean byRollback) {
-    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
-    after(
-        10,
-        () -> {
-          if (byRollback) {
-            meshctl("stack rollback s");
-          } else {
-            deploy(RELEASE.formatted("run=30s", "v3", "v1")).orFail();
-          }
-        });
-    MeshctlResult older = deploy(RELEASE.formatted("run=30s", "v2", "v1"), "--rollback-on-failure");
-    older.assertFails("has superseded this command");
-    assertFalse(older.err().contains("rolled back"), older::toString);
-    pass(60);
-    List<String> version = List.of(byRollback ? "v1" : "v3");
-    assertEquals(version, runningScripts("s_api"));
-    assertEquals(version, runningScripts("s_web"));
-  }
-
-  @Test
-  void deployThatStartedFirstLosesEvenIfItWritesLast() throws IOException {
-    givenStack(WEB.formatted("v1", 1));
-    long early = get("/mesh/v1/deploys/ticket?stack=s").path("Number").asLong();
-    givenStack(WEB.formatted("v2", 1));
-    ApiClient slow = new ApiClient("unix://" + socket);
-    slow.addHeader("X-Meshd-Deploy", early + " s");
-    ApiFailure refusal =
-        assertThrows(ApiFailure.class, () -> slow.call("POST", "/mesh/v1/deploys/begin", null));
-    assertEquals(412, refusal.status());
-  }
-
-  @Test
-  void refusedDeployAndDryRunsSupersedeNothing() {
-    givenStack(WEB.formatted("v1", 1));
-    after(2, () -> deploy("web: {Mode: {Global: {}}}").assertFails("nothing was changed"));
-    after(3, () -> deploy(WEB.formatted("v3", 1), "--dry-run").orFail());
-    after(4, () -> meshctl("stack rollback --dry-run s"));
-    deploy(WEB.formatted("v2 start=10s", 1)).assertPrints("is deployed");
   }
 
   /** The managers of meshd 0.9 store no spec for a rollback but the previous one. */

@@ -2,7 +2,6 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
-import io.meshd.api.SpecOutline;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.WaitFor;
@@ -11,6 +10,7 @@ import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StartOrder;
 import java.time.Duration;
@@ -113,13 +113,13 @@ final class StartWait {
   private Instant endOfDeploy() {
     Instant own = changedAt(service);
     Instant latest = own.plus(LONGEST_DEPLOY);
-    String stack = stackOf(service);
+    String stack = ServiceSpecs.stack(service.spec());
     if (stack == null || latest.isBefore(plan.now())) {
       return own.plus(QUIET);
     }
     Instant last =
         state.services().values().stream()
-            .filter(other -> stack.equals(stackOf(other)))
+            .filter(other -> stack.equals(ServiceSpecs.stack(other.spec())))
             .map(this::changedAt)
             .reduce(own, Comparators::max);
     return Comparators.min(latest, last.plus(QUIET));
@@ -130,10 +130,5 @@ final class StartWait {
     Services.UpdateStatus update = changed.updateStatus();
     return plan.time(
         update == null || update.startedAt() == null ? changed.updatedAt() : update.startedAt());
-  }
-
-  private static @Nullable String stackOf(ServiceRecord member) {
-    Map<String, String> labels = member.spec().labels();
-    return labels == null ? null : labels.get(SpecOutline.STACK_LABEL);
   }
 }

@@ -1,6 +1,5 @@
 package io.meshd.daemon.state.volume;
 
-import io.meshd.api.SpecOutline;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -9,7 +8,6 @@ import io.meshd.daemon.state.TaskRecord;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -67,20 +65,17 @@ public record SecondWriter(String text, boolean refused) {
 
   private static boolean isRival(ServiceRecord service, ServiceRecord other) {
     return !ServiceSpecs.job(other.spec())
-        && (stack(service) == null || !Objects.equals(stack(service), stack(other)))
+        && (ServiceSpecs.stack(service.spec()) == null
+            || !Objects.equals(
+                ServiceSpecs.stack(service.spec()), ServiceSpecs.stack(other.spec())))
         && repository(service).equals(repository(other));
   }
 
   private static boolean mustAvoid(ClusterState state, ServiceRecord service, ServiceRecord other) {
-    return !Objects.equals(stack(service), stack(other))
+    return !Objects.equals(ServiceSpecs.stack(service.spec()), ServiceSpecs.stack(other.spec()))
         && state.tasks().values().stream()
             .filter(TaskRecord::wanted)
             .anyMatch(task -> task.serviceId().equals(other.id()));
-  }
-
-  private static @Nullable String stack(ServiceRecord service) {
-    Map<String, String> labels = service.spec().labels();
-    return labels == null ? null : labels.get(SpecOutline.STACK_LABEL);
   }
 
   private static String repository(ServiceRecord service) {

@@ -1,0 +1,113 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The attempts to deploy the same files are one release for a rollback. */
+class RepeatedDeployTest extends ReleaseOnSimulation {
+  @Test
+  void repeatedDeployThatOnlyTakesBackAScaleIsNoNewRelease() {
+    givenTwoVersions();
+    meshctl("service scale s_web=3");
+    givenStack(WEB.formatted("v2", 1));
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void retryWaitsForTheRunningMigrationAndIsUndoneWithTheFirstAttempt() {
+    List<String> attempt = givenInterruptedDeploy();
+    after(30, () -> assertEquals(attempt, running("s_migrate")));
+    MeshctlResult retry = deploy(RELEASE.formatted("run=60s", "v2", "v1"));
+    retry.assertPrints("Waiting for the running job s_migrate");
+    retry.assertTookSeconds(45, 70);
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_api"));
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "service rollback s_a, 0, v1",
+    "service rm s_a, 0, v2",
+    "service update --env-add DEBUG=1 s_a, 1, v2"
+  })
+  void deployThatIsRepeatedAfterAChangeByHandIsStillOneRelease(String command, int code, String a) {
+    String file = "{a: {Script: %s}, b: {Script: %1$s}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl(command);
+    givenStack(file.formatted("v2"));
+    MeshctlResult result = run("stack rollback s");
+    assertEquals(code, result.exitCode(), result::toString);
+    assertEquals(List.of(a), runningScripts("s_a"));
+    assertEquals(List.of("v1"), runningScripts("s_b"));
+  }
+
+  @Test
+  void retryAfterAPartialRollbackIsStillTheSameRelease() {
+    String file =
+        "{db: {TaskTemplate: {ContainerSpec: {Image: 'db:%s', Mounts: [{Type: volume, Source: rows, Target: /d}]}}}, app: {Script: %s}}";
+    givenStack(file.formatted(1, "v1"));
+    for (int attempt = 0; attempt < 2; attempt++) {
+      deploy(file.formatted(2, "run=3s exit=1"), "--rollback-on-failure").assertFails("s_db stays");
+    }
+    meshctl("stack rollback s");
+    assertEquals("db:1", spec("s_db").at("/TaskTemplate/ContainerSpec/Image").asText());
+  }
+
+  @Test
+  void allowListThatIsSetBetweenTwoAttemptsDoesNotSplitTheRelease() {
+    String project =
+        """
+        db: {command: [%s]}
+        migrate: {command: [run=30s], depends_on: {db: {}}}
+        web: {command: [%1$s], ports: [{target: 80, published: '8080', protocol: tcp}], depends_on: {migrate: {condition: service_completed_successfully}}}
+        """;
+    compose(project.formatted("v1")).orFail();
+    compose(project.formatted("v2"), "--timeout 10s").assertFails("held back");
+    meshctl("service update -d --publish-add published=8080,target=80,allow=10.0.0.0/8 s_web");
+    compose(project.formatted("v2")).orFail();
+    meshctl("stack rollback s");
+    assertEquals(List.of("v1"), runningScripts("s_db"));
+    assertTrue(spec("s_web").toString().contains("10.0.0.0/8"));
+  }
+
+  @Test
+  void failedRedeployAfterARollbackAndAHotfixReturnsToTheHotfix() {
+    givenStack(WEB.formatted("v1", 1));
+    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
+    meshctl("service update --args v9 s_web");
+    deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
+    assertEquals(List.of("v9"), runningScripts("s_web"));
+  }
+
+  @Test
+  void eachFailedAttemptCancelsItsWaitingMigration() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    for (int attempt = 0; attempt < 2; attempt++) {
+      deploy(
+              RELEASE.formatted("v2 run=100s", "v2", "start=never"),
+              "--timeout 30s --rollback-on-failure")
+          .assertFails("s_migrate has not finished, and is cancelled");
+      pass(30);
+      assertEquals(List.of(), running("s_migrate"));
+    }
+  }
+
+  @Test
+  void failedRepetitionDoesNotUndoTheDeployThatItRepeats() {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    givenStack(RELEASE.formatted("run=1s", "v2", "v1"));
+    scriptNewTasks("exit=1");
+    deploy(RELEASE.formatted("run=1s", "v2", "v1"), "--rollback-on-failure")
+        .assertFails(
+            "no further service was rolled back", "s_api stays as it is: an earlier deploy");
+    assertEquals(List.of("v2"), runningScripts("s_api"));
+  }
+}
