@@ -205,7 +205,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
 
   @Override
   public void keepContainer(String taskId, RestartPermit permit) {
-    with(taskId, task -> task.permit(permit));
+    with(taskId, task -> task.kept.setPermit(permit));
   }
 
   @Override

@@ -1,17 +1,12 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.meshd.api.ApiEnum;
 import io.meshd.api.TaskHealth;
-import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
-import io.meshd.daemon.tasks.runtime.Readiness;
 import io.meshd.daemon.tasks.runtime.RestartHistory;
-import io.meshd.daemon.tasks.runtime.RestartPermit;
 import io.meshd.daemon.tasks.runtime.StoredTask;
-import io.meshd.daemon.tasks.runtime.TaskSockets;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import io.meshd.dataplane.sys.thread.Failures;
@@ -43,45 +38,27 @@ import org.slf4j.LoggerFactory;
  * <p>Other threads only post {@link Event}s, which that thread handles in order. The exception is
  * {@link #stop}, which is on disk when it returns, and interrupts a pull.
  *
- * <p>A health check of the image or the service decides when the task is ready, and ends the task
- * when it fails. Without one, the task is ready when it listens on its published ports ({@link
- * Readiness}). A {@linkplain ComposeLabels#PLAIN plain} task instead runs from the start of its
- * process, and only reports these as its {@link TaskHealth}.
- *
- * <p>A task that has had a {@link RestartPermit} outlives its process; see {@link
- * ContainerRestarts}.
+ * <p>{@link ContainerHealth} decides when the task is ready. {@link KeptContainer} takes over if
+ * the task outlives its process.
  */
 final class ContainerTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
   static final Duration RETRY = Duration.ofMillis(500);
-
-  /** How long a new task waits for an Engine that does not answer, without the time of pulls. */
-  private static final Duration PREPARE_LIMIT = Duration.ofSeconds(20);
-
-  /**
-   * How long a task whose process is gone waits for its exit code. Docker Swarm gives up a node
-   * whose Engine is away after the same time.
-   */
-  private static final Duration EXIT_CODE_LIMIT = Duration.ofSeconds(15);
-
-  /**
-   * How long an unhealthy container runs on without new connections, until all nodes know that.
-   * Docker Swarm waits for the same time.
-   */
-  private static final Duration UNHEALTHY_DELAY = Duration.ofSeconds(2);
 
   private static final String UNHEALTHY = "dockerexec: unhealthy container";
 
   /**
    * How long a task waits.
    *
-   * @param prepare for an Engine that does not answer, {@link #PREPARE_LIMIT}
-   * @param exitCode for the exit code of a process that is gone, {@link #EXIT_CODE_LIMIT}
+   * @param prepare for an Engine that does not answer, without the time of pulls
+   * @param exitCode for the exit code of a process that is gone. Docker Swarm gives up a node whose
+   *     Engine is away after the same time.
    * @param poll for an event, before it looks after its process, {@link EnginePolls#MILLIS}
    */
   record Limits(Duration prepare, Duration exitCode, Duration poll) {
     static final Limits ORDINARY =
-        new Limits(PREPARE_LIMIT, EXIT_CODE_LIMIT, Duration.ofMillis(EnginePolls.MILLIS));
+        new Limits(
+            Duration.ofSeconds(20), Duration.ofSeconds(15), Duration.ofMillis(EnginePolls.MILLIS));
   }
 
   private enum Event {
@@ -100,21 +77,22 @@ final class ContainerTask extends ManagedTask {
   private final ContainerFile file;
   private final EngineContainers engine;
   private final ExitCauses causes;
-  private final ContainerRestarts restarts;
+  private final ContainerHealth health = new ContainerHealth(this);
   private final StartedMounts startedMounts;
-  private final Limits limits;
+
   private final EnginePolls polls = new EnginePolls();
   private final Thread thread;
+  final Limits limits;
+  final KeptContainer kept;
 
   private volatile boolean closed;
   private volatile boolean healthCheck;
   private volatile boolean paused;
 
   // The rest is for the task's thread only. Times are those of System.nanoTime.
-  private @Nullable Readiness readiness;
+
   private boolean launched;
   private boolean hasChanged;
-  private boolean endsUnhealthy;
 
   /** When the process was found gone without an exit code. */
   private @Nullable Long lostNanos;
@@ -140,7 +118,7 @@ final class ContainerTask extends ManagedTask {
     this.file = file;
     this.engine = engine;
     this.causes = engine.exitCauses();
-    this.restarts = new ContainerRestarts(this, file, engine, causes, limits);
+    this.kept = new KeptContainer(this, file, engine, causes);
     this.startedMounts = new StartedMounts(this, engine);
     this.limits = limits;
     this.thread = Thread.ofVirtual().name("container-" + stored.task().id()).unstarted(this::run);
@@ -180,13 +158,6 @@ final class ContainerTask extends ManagedTask {
     post(Event.SIGNAL);
   }
 
-  /** See {@link io.meshd.daemon.tasks.runtime.TaskRuntime#keepContainer}. */
-  void permit(RestartPermit next) {
-    if (restarts.setPermit(next) && stored().phase().compareTo(Phase.STARTING) >= 0) {
-      look();
-    }
-  }
-
   void onEngineChange() {
     post(Event.ENGINE);
   }
@@ -217,7 +188,7 @@ final class ContainerTask extends ManagedTask {
         hasChanged |= stored().isBetweenRuns();
       }
       case ENGINE -> {
-        restarts.onEngineChange();
+        kept.onEngineChange();
         causes.noteEngineChange();
         hasChanged = true;
       }
@@ -235,7 +206,7 @@ final class ContainerTask extends ManagedTask {
   }
 
   /** Handles events for that time; false as soon as the container may have changed. */
-  private boolean pause(Duration time) throws InterruptedException {
+  boolean pause(Duration time) throws InterruptedException {
     long end = System.nanoTime() + time.toNanos();
     do {
       long wake = stopNanos != null && stopNanos - end < 0 ? stopNanos : end;
@@ -251,7 +222,7 @@ final class ContainerTask extends ManagedTask {
   }
 
   /** Handles the waiting events, before a call to the Engine that covers their changes. */
-  private void catchUp() throws InterruptedException {
+  void catchUp() throws InterruptedException {
     var _ = pause(Duration.ZERO);
     hasChanged = !isActive();
   }
@@ -346,8 +317,7 @@ final class ContainerTask extends ManagedTask {
 
   private synchronized void beginStart() {
     if (isActive() && !isStopping()) {
-      StoredTask starting = stored().to(Phase.STARTING, "starting", null);
-      change(restarts.hasPermit() ? starting.withRestarts(RestartHistory.EMPTY) : starting);
+      change(kept.withPermit(stored().to(Phase.STARTING, "starting", null)));
     }
   }
 
@@ -366,9 +336,7 @@ final class ContainerTask extends ManagedTask {
   /** Asks the Engine for the container's state once, acts on it, and waits for the next time. */
   private void follow() throws InterruptedException {
     catchUp();
-    if (restarts.hasPermit() && stored().restarts() == null) { // an earlier release has started it
-      update(now -> now.withRestarts(RestartHistory.EMPTY));
-    }
+    kept.applyPermit();
     String id = Objects.requireNonNull(stored().containerId());
     ContainerState container;
     try {
@@ -381,31 +349,23 @@ final class ContainerTask extends ManagedTask {
         start(id);
         return;
       }
-      if (container != null && !container.fresh() && !container.runs()) {
-        if (restarts.keepsContainer()) {
-          followStopped(container);
-        } else {
-          ended(container);
-        }
+      if (kept.follow(container)) {
         return;
       }
-      if (container != null && container.runs() && restarts.keepsContainer()) {
-        restarts.onRunning(container);
-        if (restarts.stopIfDataHasVanished(container)) {
-          return;
-        }
-        restarts.stopIfAsked(id);
+      if (container != null && !container.fresh() && !container.runs()) {
+        ended(container);
+        return;
       }
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());
-      findLost();
+      if (!kept.followWithoutEngine()) {
+        findLost();
+      }
       var _ = pause(RETRY);
       return;
     }
     if (container == null) {
-      if (restarts.keepsContainer()) {
-        restarts.onRemoval();
-      }
+
       end(Phase.FAILED, "No such container: " + task().name(), null);
     } else if (container.fresh()) {
       end(Phase.SHUTDOWN, null, null);
@@ -419,32 +379,16 @@ final class ContainerTask extends ManagedTask {
     healthCheck = !container.health().isEmpty();
     paused = container.status().equals("paused");
     startedMounts.record();
-    if (stored().phase() == Phase.STARTING) {
-      onProcess(container);
-      if (stored().health() == null && (stored().phase() == Phase.RUNNING || isStopping())) {
-        awaitNews();
-      }
-    } else {
-      watch(container);
-      if (stored().health() == null || reportHealth(container)) {
-        awaitNews();
+    if (health.follow(container)) {
+      while (pause(limits.poll()) && !polls.due(stored())) {
+        // nothing has happened to the container
       }
     }
-  }
-
-  /** Records the exit of a kept container, and starts it again or waits for the next time. */
-  private void followStopped(ContainerState container) throws IOException, InterruptedException {
-    if (!restarts.knowsExit(container)) {
-      catchUp(); // a request to a socket-activated Engine outlasts its restart
-      hasChanged = true; // the events may be of a later start
-      restarts.recordExit(container);
-    }
-    var _ = pause(restarts.startIfDue(container.id()));
   }
 
   /** Forgets what was known of a process that has exited, in a task that keeps its container. */
   void forgetProcess() {
-    readiness = null;
+    health.forgetProcess();
     paused = false;
     startedMounts.reset();
   }
@@ -453,34 +397,6 @@ final class ContainerTask extends ManagedTask {
   void recordMountsAgain() {
     startedMounts.reset();
     look();
-  }
-
-  /** Returns false if something else has happened while it waited for the task to listen. */
-  private boolean reportHealth(ContainerState container) throws InterruptedException {
-    if (!healthCheck
-        && TaskHealth.STARTING.matches(stored().health())
-        && !isStopping()
-        && !listens(container.pid())) {
-      return false;
-    }
-    TaskHealth health =
-        Objects.requireNonNullElse(
-            ApiEnum.find(TaskHealth.values(), container.health()), TaskHealth.NONE);
-    FailedCheck check = container.failedCheck();
-    String error =
-        health == TaskHealth.UNHEALTHY
-            ? "unhealthy, but not stopped" + (check == null ? "" : ": " + check.summary())
-            : null;
-    if (!health.matches(stored().health()) && !isStopping()) {
-      update(now -> now.running(container.pid(), health, error));
-    }
-    return true;
-  }
-
-  private void awaitNews() throws InterruptedException {
-    while (pause(limits.poll()) && !polls.due(stored())) {
-      // nothing has happened to the container
-    }
   }
 
   /** Continues with the container of a task whose file was corrupt. */
@@ -502,102 +418,10 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  /** Reports the task as running once it is healthy, or listens on its published ports. */
-  private void onProcess(ContainerState container) throws InterruptedException {
-    synchronized (this) {
-      Integer pid = stored().pid();
-      if (pid == null || pid != container.pid()) {
-        StoredTask started =
-            stored()
-                .withHostPorts(PortBindings.reported(task().hostPorts(), container.ports()))
-                .withImage(container.imageId())
-                .withProcess(container.pid());
-        boolean ready = container.health().isEmpty() && task().awaitedPorts().isEmpty();
-        if (isStopping()) {
-          change(started);
-        } else if (isPlain()) {
-          change(
-              started.running(
-                  container.pid(), ready ? TaskHealth.NONE : TaskHealth.STARTING, null));
-        } else {
-          change(ready ? started.running(container.pid()) : started);
-        }
-      }
-    }
-    if (stored().health() != null) {
-      return;
-    }
-    if (!container.health().isEmpty()) {
-      if (container.health().equals("healthy")) {
-        running(container.pid());
-      } else {
-        watch(container);
-        var _ = pause(limits.poll());
-      }
-    } else if (listens(container.pid())) {
-      running(container.pid());
-    }
-  }
-
-  private boolean isPlain() {
-    DesiredContainer container = task().container();
-    return stored().restarts() != null
-        || (container != null && ComposeLabels.isPlain(container.spec()));
-  }
-
-  /**
-   * Waits until the task listens on its published ports, and reports on which it does; false if
-   * something else happens.
-   */
-  private boolean listens(int pid) throws InterruptedException {
-    if (task().awaitedPorts().isEmpty()) {
-      return true;
-    }
-    if (readiness == null) {
-      readiness = new Readiness(task());
-    }
-    try {
-      for (TaskSockets now = TaskSockets.of(pid); !readiness.over(now); now = TaskSockets.of(pid)) {
-        reportPorts(pid, readiness, now);
-        if (!pause(Readiness.POLL_INTERVAL) || isStopping()) {
-          return false;
-        }
-      }
-      return true;
-    } catch (IOException _) {
-      return false; // its process is gone; the Engine reports that
-    }
-  }
-
-  /** Ends a running task whose container is unhealthy, or was restarted by another program. */
-  private void watch(ContainerState container) {
-    Integer pid = stored().pid();
-    if (stored().phase() == Phase.RUNNING
-        && (pid == null || pid != container.pid())
-        && !isStopping()) {
-      end(Phase.FAILED, "task: container was restarted outside meshd", null);
-      stopRestarted();
-      return;
-    }
-    boolean unhealthy = container.health().equals("unhealthy") || stored().isUnhealthy();
-    if (unhealthy && stored().health() == null && !endsUnhealthy && !isStopping()) {
-      endsUnhealthy = true;
-      update(StoredTask::unhealthy);
-      stopAfter(UNHEALTHY_DELAY);
-    }
-  }
-
-  /** Ends the task or its run if its process is gone; used while the Engine does not answer. */
+  /** Ends the task if its process is gone; used while the Engine does not answer. */
   private void findLost() {
     StoredTask now = stored();
-    if (now.isBetweenRuns() && isStopping()) {
-      end(Phase.SHUTDOWN, null, now.exitCode());
-      return;
-    }
-    if (restarts.keepsContainer()) {
-      restarts.findLostRun();
-      return;
-    }
+
     DesiredContainer container = now.task().container();
     boolean waits = !now.stopRequested() && container != null && container.needsExitCode();
     if (lostNanos == null && now.runs() && now.hasProcessExited()) {
@@ -653,14 +477,13 @@ final class ContainerTask extends ManagedTask {
                   : "started";
         };
     RestartHistory history = Objects.requireNonNullElse(stored().restarts(), RestartHistory.EMPTY);
-    if (stored().stopRequested() && stored().isBetweenRuns()) {
-      Phase last = Phase.valueOf(Objects.requireNonNull(history.exits()).last().end().name());
-      change(stored().ended(last, "shutdown", history.error(), stored().exitCode()));
-    } else if (stored().stopRequested()) {
+    if (stored().stopRequested()) {
       // After a rollback nothing else says why the update has failed.
       String reason =
           TaskHealth.UNHEALTHY.matches(stored().health()) ? "was unhealthy" : history.note();
-      change(stored().ended(Phase.SHUTDOWN, "shutdown", reason, code));
+      StoredTask asLastRun = KeptState.next(stored(), new KeptState.ShutDown());
+      change(
+          asLastRun != null ? asLastRun : stored().ended(Phase.SHUTDOWN, "shutdown", reason, code));
     } else if (file.interrupted()) {
       change(stored().ended(Phase.FAILED, "started", INTERRUPTED, code));
     } else {
@@ -681,7 +504,7 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private void stopRestarted() {
+  void stopRestarted() {
     try {
       engine.existing().kill(Objects.requireNonNull(stored().containerId()));
     } catch (IOException e) {
@@ -689,7 +512,7 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private void stopAfter(Duration delay) {
+  void stopAfter(Duration delay) {
     if (!stopPending) {
       stopNanos = System.nanoTime() + delay.toNanos();
     }

@@ -41,8 +41,10 @@ final class ExitCauses {
     PROCESS,
     /** {@code docker stop}, {@code kill} or {@code restart}. */
     USER,
-    /** The Engine has stopped, or the machine. */
+    /** The Engine has stopped. */
     ENGINE,
+    /** The machine has shut down. Only the task's files tell that. */
+    REBOOT,
     /** The exit code is that of a stop, but the Engine has dropped or withholds its events. */
     UNKNOWN
   }

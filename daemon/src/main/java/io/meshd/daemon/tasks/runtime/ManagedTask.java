@@ -122,7 +122,7 @@ public abstract class ManagedTask {
     return stopping || stored.phase().terminal();
   }
 
-  protected final synchronized boolean isStopping() {
+  public final synchronized boolean isStopping() {
     return stopping;
   }
 
@@ -198,14 +198,14 @@ public abstract class ManagedTask {
   }
 
   /** Reports on which of its published ports the starting task listens, if that has changed. */
-  protected final synchronized void reportPorts(int pid, Readiness readiness, TaskSockets now) {
+  public final synchronized void reportPorts(int pid, Readiness readiness, TaskSockets now) {
     List<String> open = readiness.news(now, stored.openPorts());
     if (stored.phase() == Phase.STARTING && open != null) {
       change(stored.opening(pid, open));
     }
   }
 
-  protected final synchronized void running(int pid) {
+  public final synchronized void running(int pid) {
     if (stored.phase() == Phase.STARTING && !stopping) {
       change(stored.running(pid));
     }

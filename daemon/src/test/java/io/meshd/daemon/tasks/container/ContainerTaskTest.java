@@ -571,7 +571,7 @@ class ContainerTaskTest {
     return begin(stored(restartCondition).running((int) ended.pid()), (_, _) -> {});
   }
 
-  private static StoredTask stored(String restartCondition) throws IOException {
+  static StoredTask stored(String restartCondition) throws IOException {
     Services.TaskSpec spec =
         Json.MAPPER.readValue(
             """

@@ -2,9 +2,7 @@ package io.meshd.daemon.tasks.container;
 
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.meshd.api.Services;
 import io.meshd.api.TaskExits;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
@@ -22,26 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the exits of a {@link ContainerTask} that keeps its container, and starts that again.
- *
- * <p>A task that has had a {@link RestartPermit} outlives its process. It records each exit with
- * its {@linkplain ExitCauses cause}, and is STARTING until the container runs again: by its {@link
- * RestartHistory}, by a deploy, or by {@code docker start}. Unless it is stopped, it ends only if
- * the container is removed, or the Engine keeps refusing to start it.
+ * Drives the {@link KeptState} of a task that has had a {@link RestartPermit}: turns what the
+ * Engine reports into events, and starts and stops the container. Unless the task is stopped, it
+ * ends only if the container is removed, or the Engine keeps refusing to start it.
  *
  * <p>Only {@link #setPermit} may be called by other threads than the task's.
  */
-final class ContainerRestarts {
-  private static final Logger LOG = LoggerFactory.getLogger(ContainerRestarts.class);
-  private static final String STOPPED_BY_USER = "task: stopped by docker stop or docker kill";
-  private static final String PERHAPS_STOPPED =
-      "task: exited while meshd was not running, perhaps by docker stop";
+final class KeptContainer {
+  private static final Logger LOG = LoggerFactory.getLogger(KeptContainer.class);
 
   private final ContainerTask task;
   private final ContainerFile file;
   private final EngineContainers engine;
   private final ExitCauses causes;
-  private final ContainerTask.Limits limits;
 
   private volatile @Nullable RestartPermit permit;
 
@@ -60,32 +51,102 @@ final class ContainerRestarts {
   /** Whether the container has started again since its sources were last checked. */
   private boolean sourcesUnchecked;
 
-  ContainerRestarts(
-      ContainerTask task,
-      ContainerFile file,
-      EngineContainers engine,
-      ExitCauses causes,
-      ContainerTask.Limits limits) {
+  KeptContainer(
+      ContainerTask task, ContainerFile file, EngineContainers engine, ExitCauses causes) {
     this.task = task;
     this.file = file;
     this.engine = engine;
     this.causes = causes;
-    this.limits = limits;
   }
 
-  /** Returns whether it differs from the last one. */
-  boolean setPermit(RestartPermit next) {
+  void setPermit(RestartPermit next) {
     RestartPermit before = permit;
     permit = next;
-    return !next.equals(before);
+    if (!next.equals(before) && task.stored().phase().compareTo(Phase.STARTING) >= 0) {
+      task.look();
+    }
   }
 
-  boolean hasPermit() {
-    return permit != null;
+  /** Returns the task as one that keeps its container, if it has a permit. */
+  StoredTask withPermit(StoredTask starting) {
+    StoredTask kept = permit == null ? null : KeptState.next(starting, new KeptState.Permitted());
+    return Objects.requireNonNullElse(kept, starting);
   }
 
-  boolean keepsContainer() {
-    return task.stored().restarts() != null && !task.stored().stopRequested();
+  /** Begins to keep a container that has started without a permit, as under an earlier release. */
+  void applyPermit() {
+    if (permit != null) {
+      apply(new KeptState.Permitted());
+    }
+  }
+
+  void onEngineChange() {
+    prepared = false;
+  }
+
+  /**
+   * Acts on an inspection of the container, which is null if it was removed. Returns false if the
+   * task must go on to handle the inspection as any other task does.
+   */
+  boolean follow(@Nullable ContainerState container) throws IOException, InterruptedException {
+    if (!isKept()) {
+      return false;
+    }
+    if (container == null) {
+      if (causes.wasRemovedByUser()) {
+        apply(new KeptState.RemovedByUser());
+      }
+      return false;
+    }
+    if (container.runs()) {
+      apply(new KeptState.Runs(container.pid()));
+      sourcesUnchecked |= task.stored().isBetweenRuns();
+      restoreSpec();
+      if (stopIfDataHasVanished(container)) {
+        return true;
+      }
+      stopIfAsked(container.id());
+      return false;
+    }
+    if (!task.stored().isBetweenRuns() || !history().knows(container.startedAt())) {
+      recordExit(container);
+    }
+    var _ = task.pause(startIfDue(container.id()));
+    return true;
+  }
+
+  /** Like {@link #follow}, while the Engine does not respond. */
+  boolean followWithoutEngine() {
+    StoredTask now = task.stored();
+    if (now.isBetweenRuns() && task.isStopping()) {
+      task.end(Phase.SHUTDOWN, null, now.exitCode());
+      return true;
+    }
+    boolean kept = isKept();
+    if (kept && now.hasProcessExited()) {
+      apply(new KeptState.ProcessLost());
+    }
+    return kept;
+  }
+
+  /** Holds the task's lock, because a drain or a stop may change the task too. */
+  private void apply(KeptState.Event event) {
+    synchronized (task) {
+      StoredTask next = KeptState.next(task.stored(), event);
+      if (next == null) {
+        return;
+      }
+      if (next.isBetweenRuns() && !(event instanceof KeptState.StartFailed)) {
+        restartNanos = null;
+        refusedNanos = null;
+        task.forgetProcess();
+      }
+      task.update(_ -> next);
+    }
+  }
+
+  private boolean isKept() {
+    return KeptState.of(task.stored()) != KeptState.NOT_KEPT && !task.stored().stopRequested();
   }
 
   private boolean mustStop() {
@@ -94,7 +155,7 @@ final class ContainerRestarts {
   }
 
   /** Stops the running container of a stopped service. The request blocks, so it has a thread. */
-  void stopIfAsked(String id) {
+  private void stopIfAsked(String id) {
     if (mustStop() && !stopPending) {
       stopPending = true;
       LOG.info(
@@ -115,69 +176,21 @@ final class ContainerRestarts {
     }
   }
 
-  void onEngineChange() {
-    prepared = false;
-  }
-
-  /** Whether the exit of this stopped container is recorded. */
-  boolean knowsExit(ContainerState container) {
-    return task.stored().isBetweenRuns() && history().knows(container.startedAt());
-  }
-
-  void recordExit(ContainerState container) throws IOException {
+  private void recordExit(ContainerState container) throws IOException, InterruptedException {
+    task.catchUp(); // a request to a socket-activated Engine outlasts its restart
+    task.look(); // the events may be of a later start
     boolean rebooted = file.interrupted() || TaskSpecFiles.isOutline(task.task());
-    ExitCauses.Cause cause = rebooted ? ExitCauses.Cause.ENGINE : causes.of(container);
-    String failure = ExitCauses.failure(container);
-    TaskExits.Run stopped = run(container, TaskState.SHUTDOWN);
-    RestartHistory exited =
-        history()
-            .exited(
-                run(container, failure == null ? TaskState.COMPLETE : TaskState.FAILED),
-                failure,
-                policy());
-    switch (cause) {
-      case PROCESS -> record(exited, failure);
-      case USER -> record(history().stopped(stopped), mustStop() ? null : STOPPED_BY_USER);
-      case UNKNOWN -> { // somebody may be working on the files of a stopped database
-        if (exited.delay(policy()) == null) {
-          record(exited, failure);
-        } else {
-          record(history().stopped(stopped), PERHAPS_STOPPED);
-        }
-      }
-      case ENGINE ->
-          record(
-              history().interrupted(stopped),
-              rebooted ? ManagedTask.INTERRUPTED : ExitCauses.STOPPED_BY_ENGINE);
-    }
+    ExitCauses.Cause cause = rebooted ? ExitCauses.Cause.REBOOT : causes.of(container);
+    apply(new KeptState.Exited(container, cause, mustStop()));
     causes.forgetEngineChange();
     file.clearInterrupted();
-  }
-
-  private static TaskExits.Run run(ContainerState container, TaskState end) {
-    return new TaskExits.Run(
-        container.startedAt().toString(),
-        Comparators.max(container.startedAt(), container.finishedAt()).toString(),
-        end.word(),
-        container.exitCode(),
-        container.oomKilled() && end == TaskState.FAILED);
-  }
-
-  /** Continues with a container that {@code docker restart} has started between two looks. */
-  void onRunning(ContainerState container) throws IOException {
-    StoredTask now = task.stored();
-    if (now.phase() == Phase.RUNNING && !Objects.equals(now.pid(), container.pid())) {
-      record(history().stopped(unseenRun()), STOPPED_BY_USER);
-    }
-    sourcesUnchecked |= task.stored().isBetweenRuns();
-    restoreSpec();
   }
 
   /**
    * Kills a container that {@code docker start} has started without its data, as on the mount point
    * of a missing disk. The Engine does not ask meshd before such a start. Returns whether it did.
    */
-  boolean stopIfDataHasVanished(ContainerState container) throws IOException {
+  private boolean stopIfDataHasVanished(ContainerState container) throws IOException {
     if (!sourcesUnchecked || TaskSpecFiles.isOutline(task.task())) {
       return false;
     }
@@ -188,50 +201,16 @@ final class ContainerRestarts {
     } catch (RefusedException e) {
       engine.existing().kill(container.id());
       ContainerState killed = Objects.requireNonNullElse(engine.inspect(container.id()), container);
-      record(
-          history().stopped(run(killed, TaskState.SHUTDOWN)),
-          ManagedTask.NOT_STARTED + e.getMessage());
+      apply(new KeptState.KilledWithoutData(killed, ManagedTask.NOT_STARTED + e.getMessage()));
       return true;
     }
   }
 
-  /** Records that a user has stopped a container that no longer exists, if one has. */
-  void onRemoval() {
-    if (task.stored().runs() && causes.wasRemovedByUser()) {
-      record(history().stopped(unseenRun()), STOPPED_BY_USER);
-    }
-  }
-
-  /** Ends the present run if its process is gone; used while the Engine does not answer. */
-  void findLostRun() {
-    StoredTask now = task.stored();
-    if (now.runs() && now.hasProcessExited()) {
-      record(history().interrupted(unseenRun()), "task: process no longer exists");
-    }
-  }
-
-  /** The present run, if its end is known only from the absence of its process. */
-  private TaskExits.Run unseenRun() {
-    return new TaskExits.Run(
-        task.stored().changedAt(),
-        Instant.now().toString(),
-        TaskState.SHUTDOWN.word(),
-        null,
-        false);
-  }
-
-  private void record(RestartHistory history, @Nullable String error) {
-    restartNanos = null;
-    refusedNanos = null;
-    task.forgetProcess();
-    task.update(now -> now.betweenRuns(history, error));
-  }
-
   /** Starts the stopped container if that is due. Returns the time until the next look at it. */
-  Duration startIfDue(String id) throws IOException, InterruptedException {
+  private Duration startIfDue(String id) throws IOException, InterruptedException {
     restoreSpec();
-    if (mustStop() && history().delay(policy()) != null) {
-      record(history().cancelled(), task.stored().err());
+    if (mustStop()) {
+      apply(new KeptState.ServiceStopped());
     }
     Duration wait = untilRestart();
     boolean due = wait != null && !wait.isPositive();
@@ -241,7 +220,7 @@ final class ContainerRestarts {
         engine.prepareRestart(task.task());
         prepared = true;
       }
-      if (due && keepsContainer()) {
+      if (due && isKept()) {
         engine.prepareSources(task.task());
         engine.start(id);
         causes.noteStart();
@@ -254,7 +233,7 @@ final class ContainerRestarts {
         LOG.debug("task {}: {}", task.task().id(), e.toString()); // a start reports it
       }
     }
-    return wait == null ? limits.poll() : Comparators.min(wait, limits.poll());
+    return wait == null ? task.limits.poll() : Comparators.min(wait, task.limits.poll());
   }
 
   private void restoreSpec() throws IOException {
@@ -269,14 +248,14 @@ final class ContainerRestarts {
   /** Null if the container stays stopped, or the cluster's state does not allow a start. */
   private @Nullable Duration untilRestart() {
     RestartPermit now = permit;
-    TaskExits exits = Objects.requireNonNull(history().exits());
+    TaskExits exits = KeptState.exits(task.stored());
     if (now == null || !now.mayStart() || TaskSpecFiles.isOutline(task.task())) {
       return null;
     }
     if (TaskExits.runId(task.task().id(), exits).equals(now.requestedRun())) {
       return Duration.ZERO;
     }
-    Duration delay = history().delay(policy());
+    Duration delay = history().delay(KeptState.policy(task.stored()));
     if (delay == null) {
       return null;
     }
@@ -297,13 +276,14 @@ final class ContainerRestarts {
         e instanceof RefusedException
             ? Objects.requireNonNullElse(refusedNanos, System.nanoTime())
             : null;
-    if (refusedNanos != null && System.nanoTime() - refusedNanos >= limits.prepare().toNanos()) {
-      task.update(now -> now.withRestarts(history().started()));
+    if (refusedNanos != null
+        && System.nanoTime() - refusedNanos >= task.limits.prepare().toNanos()) {
+      apply(new KeptState.Abandoned());
       task.end(Phase.FAILED, error, null);
     } else if (task.isActive()) {
       if (!error.equals(task.stored().err())) {
         LOG.warn("task {}: {}; will retry", task.task().name(), error);
-        task.update(now -> now.betweenRuns(history(), error));
+        apply(new KeptState.StartFailed(error));
       }
       Thread.sleep(ContainerTask.RETRY); // a failed start has events, which would end a pause
     }
@@ -311,9 +291,5 @@ final class ContainerRestarts {
 
   private RestartHistory history() {
     return Objects.requireNonNull(task.stored().restarts());
-  }
-
-  private Services.@Nullable RestartPolicy policy() {
-    return Objects.requireNonNull(task.task().container()).spec().restartPolicy();
   }
 }
