@@ -1,5 +1,6 @@
 package io.meshd.cli.command;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskHealth;
@@ -31,7 +32,8 @@ public final class TaskWaits {
         && (task.is(TaskState.PREPARING)
             || task.is(TaskState.STARTING)
             || task.is(TaskHealth.STARTING)
-            || (task.is(TaskState.RUNNING) && Tasks.OPENING.equals(task.status().message())));
+            || (task.is(TaskState.RUNNING)
+                && FixedText.TASK_OPENING.matches(task.status().message())));
   }
 
   /** Call it at each poll. {@code service}: null if it was removed. */
@@ -54,7 +56,7 @@ public final class TaskWaits {
   /** Whether its tasks get no traffic. Those of a locked or restarting node still do. */
   public static boolean isLost(Nodes.Node node) {
     return node.status().state().equals("down")
-        || String.valueOf(node.status().message()).startsWith("no response:");
+        || FixedText.NODE_SILENT.matches(node.status().message());
   }
 
   /** Such as "node n2 is disconnected (meshd was stopped)". */

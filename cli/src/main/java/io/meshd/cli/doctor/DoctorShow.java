@@ -3,6 +3,7 @@ package io.meshd.cli.doctor;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FixedText;
 import io.meshd.api.Paths;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.InspectFlags;
@@ -56,9 +57,7 @@ public final class DoctorShow extends CliCommand {
       return show(local ? Paths.LOCAL_DOCTOR : Paths.DOCTOR);
     } catch (ApiFailure e) {
       // Docker's API has one status for a missing leader, a locked manager and a worker.
-      if (local
-          || e.status() != 503
-          || String.valueOf(e.getMessage()).contains("not a swarm manager")) {
+      if (local || e.status() != 503 || e.text().contains(FixedText.NOT_A_MANAGER.text())) {
         throw e;
       }
       session().err().println(e.getMessage());

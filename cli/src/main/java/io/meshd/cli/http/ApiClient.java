@@ -3,6 +3,7 @@ package io.meshd.cli.http;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
+import io.meshd.api.FixedText;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Tasks;
@@ -27,12 +28,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls the API with JSON in both directions. Every error is a {@link Failure}. */
 public final class ApiClient {
-  /**
-   * Docker's sentence for a user who may not use the socket. Both the kernel and the daemon can
-   * refuse one; the daemon sends this sentence itself.
-   */
-  private static final String DENIED =
-      "permission denied while trying to connect to the meshd daemon socket at ";
 
   /**
    * Commands that the daemon's errors advise are for the stock client. meshctl names its own: typed
@@ -227,7 +222,7 @@ public final class ApiClient {
       throw absent();
     } catch (SocketException e) {
       if (host.startsWith(UNIX) && String.valueOf(e.getMessage()).contains("Permission denied")) {
-        throw new Failure(DENIED + host);
+        throw new Failure(FixedText.SOCKET_DENIED.text(host));
       }
       throw e.getMessage() != null && e.getMessage().contains("No such file")
           ? absent()
@@ -263,7 +258,7 @@ public final class ApiClient {
     if (message == null) {
       message = new String(body, StandardCharsets.UTF_8).strip();
     }
-    if (message.startsWith(DENIED)) {
+    if (FixedText.SOCKET_DENIED.matches(message)) { // printed as if the kernel had refused
       return new Failure(message);
     }
     return new ApiFailure(

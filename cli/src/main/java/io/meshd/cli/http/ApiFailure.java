@@ -1,5 +1,6 @@
 package io.meshd.cli.http;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.PlainText;
 import io.meshd.cli.grammar.Failure;
 
@@ -10,7 +11,7 @@ public final class ApiFailure extends Failure {
   private final int status;
 
   ApiFailure(int status, String message) {
-    super("Error response from daemon: " + PlainText.line(message));
+    super(FixedText.DAEMON_ERROR.text() + PlainText.line(message));
     this.status = status;
   }
 

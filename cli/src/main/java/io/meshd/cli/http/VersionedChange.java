@@ -1,5 +1,6 @@
 package io.meshd.cli.http;
 
+import io.meshd.api.FixedText;
 import io.meshd.cli.grammar.Failure;
 import java.util.function.Supplier;
 
@@ -19,7 +20,7 @@ public final class VersionedChange {
       try {
         return change.get();
       } catch (Failure e) {
-        if (attempt == ATTEMPTS || !e.text().contains("update out of sequence")) {
+        if (attempt == ATTEMPTS || !e.text().contains(FixedText.OUT_OF_SEQUENCE.text())) {
           throw e;
         }
       }

@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Rebalance;
@@ -111,7 +112,7 @@ final class MoveWatch {
         old == null
             && next != null
             && next.runsWell()
-            && !Tasks.OPENING.equals(next.status().message());
+            && !FixedText.TASK_OPENING.matches(next.status().message());
     String to = next == null ? move.to() : hostnames.getOrDefault(next.nodeId(), move.to());
     progress.show(
         name(move.slot()),

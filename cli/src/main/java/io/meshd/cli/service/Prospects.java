@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -75,11 +76,10 @@ public final class Prospects {
   /** No task shows the pull that precedes the stop of an old one. */
   private static boolean isPulling(Rollout rollout) {
     Services.UpdateStatus update = rollout.service().updateStatus();
-    String message = update == null ? "" : String.valueOf(update.message());
+    String hostname = update == null ? null : FixedText.UPDATE_PULLS.detailOf(update.message());
     return rollout.nodes().values().stream()
         .filter(TaskWaits::isReady)
-        .anyMatch(
-            node -> message.endsWith("pulling the image on " + node.description().hostname()));
+        .anyMatch(node -> hostname != null && hostname.equals(node.description().hostname()));
   }
 
   private void count(Rollout rollout, Tasks.Task task) {

@@ -1,6 +1,7 @@
 package io.meshd.cli.service;
 
 import io.meshd.api.Availability;
+import io.meshd.api.FixedText;
 import io.meshd.api.Moves;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
@@ -107,7 +108,7 @@ final class SlotWatch {
               .formatted(move.name(), now.node.description().hostname()));
     }
     boolean runs =
-        next != null && next.runsWell() && !Tasks.OPENING.equals(next.status().message());
+        next != null && next.runsWell() && !FixedText.TASK_OPENING.matches(next.status().message());
     progress.show(move.name(), (runs ? "running" : "starting") + where);
     boolean busy =
         runs

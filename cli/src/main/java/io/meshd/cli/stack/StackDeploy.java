@@ -1,5 +1,6 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.FixedText;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
@@ -202,7 +203,7 @@ public final class StackDeploy extends CliCommand {
           e.text()
               + stages.describeHeld("deploy")
               + plan.recover(watch.failed())
-              + (compose && e.text().contains("unhealthy container") ? HEALTH_HINT : "");
+              + (compose && e.text().contains(FixedText.TASK_UNHEALTHY.text()) ? HEALTH_HINT : "");
       if (!rollbackOnFailure) {
         throw new Failure(cause);
       }

@@ -1,5 +1,6 @@
 package io.meshd.cli.swarm;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
 import io.meshd.cli.command.CliCommand;
@@ -67,8 +68,8 @@ public final class SwarmInit extends CliCommand {
       return api().post(Paths.SWARM + "/init", request, String.class);
     } catch (Failure e) {
       boolean noAddress =
-          e.text().contains("could not choose an IP address to advertise")
-              || e.text().contains("could not find the system's IP address");
+          e.text().contains(FixedText.SEVERAL_OWN_ADDRESSES.text())
+              || e.text().contains(FixedText.NO_OWN_ADDRESS.text());
       throw noAddress
           ? new Failure(e.text() + " - specify one with --advertise-addr", e.exitCode())
           : e;

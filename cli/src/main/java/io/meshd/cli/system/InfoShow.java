@@ -2,6 +2,7 @@ package io.meshd.cli.system;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.FixedText;
 import io.meshd.api.Paths;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.InspectFlags;
@@ -57,7 +58,7 @@ public final class InfoShow extends CliCommand {
     line(" Name", info.path("Name").asText());
     line(" ID", info.path("ID").asText());
     for (JsonNode warning : info.path("Warnings")) {
-      if (warning.asText().startsWith("WARNING: meshd ")) { // the others are the Docker Engine's
+      if (FixedText.OWN_WARNING.matches(warning.asText())) {
         session().err().println(warning.asText());
       }
     }

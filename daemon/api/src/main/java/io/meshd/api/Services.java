@@ -768,7 +768,9 @@ public final class Services {
 
     /** The message of a running update, if it says more than Docker's; otherwise null. */
     public @Nullable String waiting() {
-      return is(UpdateState.UPDATING) && !"update in progress".equals(message) ? message : null;
+      return is(UpdateState.UPDATING) && !FixedText.UPDATE_IN_PROGRESS.matches(message)
+          ? message
+          : null;
     }
   }
 

@@ -10,9 +10,6 @@ import org.jspecify.annotations.Nullable;
 public final class Tasks {
   private Tasks() {}
 
-  /** The message of a task that is shown as running, and is not ready. */
-  public static final String OPENING = "started, not listening on all published ports yet";
-
   /**
    * Whether this client gets the desired state {@code running} for a task that has ended and awaits
    * its restart. By that, the waiting commands of every meshctl tell a crash loop from a task that

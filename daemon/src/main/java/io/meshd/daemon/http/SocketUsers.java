@@ -2,6 +2,7 @@ package io.meshd.daemon.http;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.meshd.api.FixedText;
 import io.meshd.dataplane.sys.Libc;
 import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
@@ -58,15 +59,16 @@ final class SocketUsers {
     refused.increment();
     return new RequestReader.Malformed(
         403,
-        "permission denied while trying to connect to the meshd daemon socket at unix://%s: %s is %s"
-            .formatted(
-                path,
-                uid < 0 ? "an unknown user" : "uid " + uid,
-                group == null
-                    ? "not root, and there was no group "
-                        + UnixSocketFile.GROUP
-                        + " when meshd started"
-                    : "neither root nor in the group " + group.name()));
+        FixedText.SOCKET_DENIED.text(
+            "unix://%s: %s is %s"
+                .formatted(
+                    path,
+                    uid < 0 ? "an unknown user" : "uid " + uid,
+                    group == null
+                        ? "not root, and there was no group "
+                            + UnixSocketFile.GROUP
+                            + " when meshd started"
+                        : "neither root nor in the group " + group.name())));
   }
 
   private static boolean inGroup(EpollDomainSocketChannel channel, PeerCredentials peer, int gid) {

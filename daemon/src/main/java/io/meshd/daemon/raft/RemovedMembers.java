@@ -2,6 +2,7 @@ package io.meshd.daemon.raft;
 
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.impl.RaftContext;
+import io.meshd.api.FixedText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RemovedMembers {
   /** Error message for a removed member. Other versions compare it, so it must not change. */
-  static final String TAKEN_OUT = "this member was taken out";
+  static final String TAKEN_OUT = FixedText.MEMBER_TAKEN_OUT.text();
 
   private static final Logger LOG = LoggerFactory.getLogger(RemovedMembers.class);
   private static final int MAX_REMEMBERED = 64;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import org.jspecify.annotations.Nullable;
 

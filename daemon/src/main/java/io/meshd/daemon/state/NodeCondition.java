@@ -1,5 +1,7 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.FixedText;
+import io.meshd.api.Sentence;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 
 /**
@@ -8,7 +10,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
  */
 public enum NodeCondition implements Sentence {
   STOPPED(NodeState.DISCONNECTED, "meshd was stopped"),
-  SILENT(NodeState.UNKNOWN, "no response: traffic avoids the node, its tasks are kept"),
+  SILENT(NodeState.UNKNOWN, FixedText.NODE_SILENT.text()),
   /** The detail is the reason in the node's heartbeats. The next two are cases of this one. */
   IMPAIRED(NodeState.UNKNOWN, "%s: it keeps its tasks and gets no new ones"),
   LOCKED(NodeState.UNKNOWN, IMPAIRED.text("the manager is locked, or cannot reach the leader")),

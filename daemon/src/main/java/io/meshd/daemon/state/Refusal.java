@@ -1,5 +1,7 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.FixedText;
+
 /** Refuses a command: its draft is dropped. The message is for the user. */
 public final class Refusal extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -33,7 +35,7 @@ public final class Refusal extends RuntimeException {
   }
 
   public static Refusal outOfSequence() {
-    return new Refusal(Outcome.Reason.OUT_OF_SEQUENCE, "update out of sequence");
+    return new Refusal(Outcome.Reason.OUT_OF_SEQUENCE, FixedText.OUT_OF_SEQUENCE.text());
   }
 
   public Outcome.Refused outcome() {

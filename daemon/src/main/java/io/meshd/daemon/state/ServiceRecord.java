@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.google.common.collect.MapMaker;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.UpdateState;
 import io.meshd.ipam.Ipv4;

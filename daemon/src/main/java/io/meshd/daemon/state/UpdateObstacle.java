@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import org.jspecify.annotations.Nullable;
 

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
+import io.meshd.api.FixedText;
+import io.meshd.api.Sentence;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.format.Command;
@@ -97,9 +99,8 @@ class GoldenSentencesTest {
   @Test
   void sentencesKeepTheirWording() throws IOException {
     List<String> lines =
-        Stream.of(Sentence.class.getPermittedSubclasses())
-            .flatMap(type -> Stream.of(type.getEnumConstants()))
-            .map(each -> each + " | " + ((Sentence) each).template())
+        Stream.<Sentence>concat(Stream.of(NodeCondition.values()), Stream.of(FixedText.values()))
+            .map(each -> each + " | " + each.template())
             .toList();
 
     assertIterableEquals(

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FixedText;
 import io.meshd.cli.grammar.UserEnvironment;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
@@ -76,7 +77,7 @@ final class ImageRegistries {
       if (e.notFound()) {
         return new Absent();
       }
-      Unknown unknown = new Unknown(e.text().replaceFirst("^Error response from daemon: ", ""));
+      Unknown unknown = new Unknown(e.text().substring(FixedText.DAEMON_ERROR.text().length()));
       if (unknown.error.matches("Get \"[^\"]*/v2/\": .*")) { // the Engine's first request
         unreachable.put(name.registry(), unknown);
       }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.command.AuditLog;
 import io.meshd.daemon.cluster.command.AuditedProposer;
@@ -34,12 +35,14 @@ import org.jspecify.annotations.Nullable;
 public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader nodes, Clock clock) {
 
   public static final String NO_SWARM =
-      "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to"
+      FixedText.NOT_A_MANAGER.text()
+          + ". Use \"docker swarm init\" or \"docker swarm join\" to"
           + " connect this node to swarm and try again.";
 
   // moby daemon/cluster/errors.go
   public static final String WORKER =
-      "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster"
+      FixedText.NOT_A_MANAGER.text()
+          + ". Worker nodes can't be used to view or modify cluster"
           + " state. Please run this command on a manager node or promote the current node to a"
           + " manager.";
 

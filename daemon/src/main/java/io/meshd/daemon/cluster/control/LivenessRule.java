@@ -1,10 +1,10 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.cluster.control.NodeLiveness.Port;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;

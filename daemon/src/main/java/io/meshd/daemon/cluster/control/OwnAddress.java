@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.state.FixedText;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.state.FixedText;
 import java.io.IOException;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;

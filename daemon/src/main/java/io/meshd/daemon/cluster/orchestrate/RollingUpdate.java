@@ -1,12 +1,12 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.PeriodicWork;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -46,7 +46,7 @@ final class RollingUpdate {
   private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
 
   /** The status message of a running update. */
-  static final String IN_PROGRESS = "update in progress";
+  static final String IN_PROGRESS = FixedText.UPDATE_IN_PROGRESS.text();
 
   private final ServiceRecord service;
   private final Plan plan;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.KeptAddresses;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;

@@ -1,13 +1,13 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Comparators;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.DeployMark;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.HostAndPort;
 import io.meshd.daemon.host.link.HostAddress;
 import io.meshd.daemon.http.ApiException;
@@ -275,7 +276,7 @@ public record AdvertiseAddress(String ip, int port) {
             .toList();
     List<Candidate> all = preferred(hardware.isEmpty() ? routable : hardware);
     if (all.isEmpty()) {
-      throw new ApiException(400, "could not find the system's IP address");
+      throw new ApiException(400, FixedText.NO_OWN_ADDRESS.text());
     }
     if (all.size() == 1) {
       return all.getFirst().ip();
@@ -284,7 +285,8 @@ public record AdvertiseAddress(String ip, int port) {
     Candidate b = all.get(1);
     throw new ApiException(
         400,
-        "could not choose an IP address to advertise since this system has multiple addresses on "
+        FixedText.SEVERAL_OWN_ADDRESSES.text()
+            + " since this system has multiple addresses on "
             + (a.device().equals(b.device())
                 ? "interface %s (%s and %s)".formatted(a.device(), a.ip(), b.ip())
                 : "different interfaces (%s on %s and %s on %s)"

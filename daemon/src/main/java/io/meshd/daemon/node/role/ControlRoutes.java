@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.command.AuditLog;
@@ -137,7 +138,7 @@ public final class ControlRoutes {
     // moby daemon/cluster/errors.go
     return parts
         .find()
-        .orElseThrow(() -> new ApiException(503, "This node is not a swarm manager."));
+        .orElseThrow(() -> new ApiException(503, FixedText.NOT_A_MANAGER.text() + "."));
   }
 
   /** The refused joins: {@code control.refused.token} and {@code control.refused.join}. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.FindingGroups;
+import io.meshd.api.FixedText;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Proposer;
@@ -63,7 +64,8 @@ public final class DoctorRoutes {
   private static final Duration EXAMINATION = Duration.ofSeconds(40);
 
   private static final String TO_WORKERS =
-      "This node is not a swarm manager. Run this command on a manager, or check only this"
+      FixedText.NOT_A_MANAGER.text()
+          + ". Run this command on a manager, or check only this"
           + " node with \"meshctl doctor --local\".";
 
   private final ClusterAccess cluster;

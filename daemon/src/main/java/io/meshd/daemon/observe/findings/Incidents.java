@@ -2,12 +2,12 @@ package io.meshd.daemon.observe.findings;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskExits;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.observe.service;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;

@@ -3,13 +3,13 @@ package io.meshd.daemon.observe.service;
 import static java.util.stream.Collectors.groupingBy;
 
 import com.google.common.collect.Comparators;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskHealth;
 import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.traffic;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Traffic;
@@ -30,7 +31,8 @@ public final class TrafficRoutes {
       NodeCall.of(Access.MANAGERS, "traffic").withJson(Traffic.Question.class);
 
   private static final String TO_WORKERS =
-      "This node is not a swarm manager. Run this command on a manager, or use --local for"
+      FixedText.NOT_A_MANAGER.text()
+          + ". Run this command on a manager, or use --local for"
           + " this node only.";
 
   private final ClusterAccess cluster;

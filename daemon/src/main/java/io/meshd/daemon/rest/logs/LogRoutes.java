@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.logs;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -12,7 +13,6 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;

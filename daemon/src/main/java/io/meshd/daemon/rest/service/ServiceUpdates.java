@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.service;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Deploys;
+import io.meshd.api.FixedText;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services;
 import io.meshd.api.settings.ComposeLabels;
@@ -17,7 +18,6 @@ import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.SpecVersions;
 import io.meshd.daemon.rest.source.VanishedSources;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.RegistryAuth;

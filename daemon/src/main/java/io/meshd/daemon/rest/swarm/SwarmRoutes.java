@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FixedText;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
@@ -217,7 +218,7 @@ public final class SwarmRoutes {
     long version = ClusterAccess.version(exchange, "swarm");
     ClusterRecord record = record(proposer);
     if (version != record.version()) {
-      throw ClusterAccess.refused(Outcome.Reason.OUT_OF_SEQUENCE, "update out of sequence");
+      throw ClusterAccess.refused(Outcome.Reason.OUT_OF_SEQUENCE, FixedText.OUT_OF_SEQUENCE.text());
     }
     boolean worker = exchange.flag("rotateWorkerToken");
     boolean manager = exchange.flag("rotateManagerToken");

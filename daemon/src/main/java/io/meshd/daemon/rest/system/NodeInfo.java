@@ -3,6 +3,7 @@ package io.meshd.daemon.rest.system;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.FixedText;
 import io.meshd.api.Json;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.control.SwarmControl;
@@ -37,7 +38,9 @@ final class NodeInfo {
     info.setAll(own);
     ArrayNode allWarnings = info.putArray("Warnings");
     engines.path("Warnings").forEach(allWarnings::add); // null if the Engine has none
-    control.warnings().forEach(warning -> allWarnings.add("WARNING: meshd is " + warning));
+    control
+        .warnings()
+        .forEach(warning -> allWarnings.add(FixedText.OWN_WARNING.text("is " + warning)));
     warnings.forEach(allWarnings::add);
     long running =
         containers.list().stream().filter(task -> task.state().equals("running")).count();

@@ -1,8 +1,8 @@
 package io.meshd.daemon.state.check;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.format.Command;

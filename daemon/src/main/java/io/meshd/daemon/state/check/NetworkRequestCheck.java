@@ -1,7 +1,7 @@
 package io.meshd.daemon.state.check;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Networks;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.Outcome;

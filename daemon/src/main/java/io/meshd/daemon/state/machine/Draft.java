@@ -1,12 +1,12 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.FixedText;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
@@ -121,7 +121,7 @@ final class Draft implements Revision {
     if (cluster == null) {
       throw new Refusal(
           Outcome.Reason.UNAVAILABLE,
-          "This node is not a swarm manager: the cluster is not initialized");
+          FixedText.NOT_A_MANAGER.text() + ": the cluster is not initialized");
     }
     return cluster;
   }

@@ -1,11 +1,11 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Networks;
 import io.meshd.daemon.state.AuxiliaryAddresses;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.KeptNetworks;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.state.view;
 
 import io.meshd.api.Containers;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FixedText;
 import io.meshd.api.TaskHealth;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
@@ -45,7 +46,7 @@ final class ContainerTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
   static final Duration RETRY = Duration.ofMillis(500);
 
-  private static final String UNHEALTHY = "dockerexec: unhealthy container";
+  private static final String UNHEALTHY = FixedText.TASK_UNHEALTHY.text();
 
   /**
    * How long a task waits.

@@ -1,8 +1,8 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FixedText;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
 import io.meshd.daemon.tasks.runtime.ManagedTask;
 import java.io.IOException;

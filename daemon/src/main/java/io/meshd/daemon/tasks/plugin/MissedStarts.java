@@ -1,8 +1,8 @@
 package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FixedText;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.engine.NoEngineException;

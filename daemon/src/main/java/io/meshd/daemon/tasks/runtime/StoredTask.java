@@ -2,8 +2,8 @@ package io.meshd.daemon.tasks.runtime;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.FixedText;
 import io.meshd.api.TaskHealth;
-import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -158,7 +158,14 @@ public record StoredTask(
 
   /** The task runs, and listens on these of its published ports so far. */
   public StoredTask opening(int processId, List<String> ports) {
-    Copy copy = withPhase(TaskStatus.Phase.STARTING, Tasks.OPENING, null, processId, null, start());
+    Copy copy =
+        withPhase(
+            TaskStatus.Phase.STARTING,
+            FixedText.TASK_OPENING.text(),
+            null,
+            processId,
+            null,
+            start());
     copy.openPorts = ports;
     return copy.build();
   }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.cluster.control.NodeLiveness.Port;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SwarmSettings;

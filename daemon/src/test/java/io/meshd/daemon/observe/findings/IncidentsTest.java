@@ -3,8 +3,8 @@ package io.meshd.daemon.observe.findings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.TaskState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;

@@ -5,9 +5,9 @@ import static io.meshd.daemon.state.TestCluster.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;

@@ -5,8 +5,8 @@ import static io.meshd.daemon.state.TestCluster.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.meshd.daemon.observe.doctor.cluster;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
+import io.meshd.api.FixedText;
 import io.meshd.api.Services;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StartOrder;

@@ -1,4 +1,4 @@
-package io.meshd.daemon.state;
+package io.meshd.api;
 
 import org.jspecify.annotations.Nullable;
 
@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * A text that released versions store or send, and then compare. Its wording is a format, which
  * {@code GoldenSentencesTest} pins.
  */
-public sealed interface Sentence permits NodeCondition, FixedText {
+public interface Sentence {
 
   /** The text, with at most one {@code %s} for its detail. */
   String template();
