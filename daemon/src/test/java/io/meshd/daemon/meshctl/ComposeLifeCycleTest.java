@@ -282,6 +282,23 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
+  void conversionStoresWhatItKeepsInTheReleasedFormat() {
+    imageVolumes.add("/a,b%=c");
+    givenOldProject("db: {}");
+    String task = running("s_db").getFirst();
+    String kept = task.substring(0, 12) + ",/a%2Cb%25=c=" + anonymous(task);
+    for (String flags : List.of("--convert", "")) { // the second deploy reads the label
+      compose("db: {}", flags).orFail();
+      assertEquals("n2," + kept, spec("s_db").findPath("meshd.compose.kept-task").asText());
+    }
+    assertEquals(
+        kept,
+        assertDoesNotThrow(() -> get("/nodes/n2"))
+            .findPath("meshd.compose.converted.s_db")
+            .asText());
+  }
+
+  @Test
   void conversionKeepsNodeHostnameAndVolumesAlsoAfterARollbackOrARemoval() {
     imageVolumes.add("/var/lib/db");
     givenOldProject("db: {}");

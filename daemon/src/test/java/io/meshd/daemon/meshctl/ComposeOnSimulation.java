@@ -59,7 +59,7 @@ abstract class ComposeOnSimulation extends MeshctlOnSimulation {
     serve("/images/{image}/json", exchange -> images.apply(exchange.param("image")));
   }
 
-  private void serve(String path, Function<Exchange, @Nullable Object> document) {
+  void serve(String path, Function<Exchange, @Nullable Object> document) {
     server
         .routes()
         .add(
