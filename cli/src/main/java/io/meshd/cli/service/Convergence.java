@@ -1,6 +1,7 @@
 package io.meshd.cli.service;
 
 import io.meshd.api.ApiEnum;
+import io.meshd.api.MonitorTime;
 import io.meshd.api.Services;
 import io.meshd.api.UpdateState;
 import io.meshd.cli.command.ClusterPoll;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class Convergence {
   /** As in Docker. */
   private static final Duration POLL = Duration.ofMillis(200);
-
-  private static final Duration MONITOR = Duration.ofSeconds(5);
 
   private final WaitClock clock;
   private final Progress progress;
@@ -149,7 +148,7 @@ final class Convergence {
     convergedAt = before && runIds.equals(rollout.runIds()) ? convergedAt : now;
     runIds = rollout.runIds();
     long left =
-        monitor(rollout.service()).toNanos()
+        MonitorTime.of(rollout.service().spec().updateConfig()).toNanos()
             - Math.max(now - convergedAt, rollout.settledFor().toNanos());
     if (left > 0) {
       progress.show(
@@ -197,11 +196,5 @@ final class Convergence {
       progress.show("scheduler", Objects.requireNonNullElse(error, "proceeding"));
       schedulingError = error;
     }
-  }
-
-  static Duration monitor(Services.Service service) {
-    Services.UpdateConfig config = service.spec().updateConfig();
-    Long monitor = config == null ? null : config.monitor();
-    return monitor == null || monitor == 0 ? MONITOR : Duration.ofNanos(monitor);
   }
 }

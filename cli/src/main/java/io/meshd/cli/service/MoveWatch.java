@@ -1,6 +1,7 @@
 package io.meshd.cli.service;
 
 import io.meshd.api.FixedText;
+import io.meshd.api.MonitorTime;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Rebalance;
@@ -73,7 +74,7 @@ final class MoveWatch {
   }
 
   void monitor() {
-    watchFor(Convergence.monitor(service));
+    watchFor(MonitorTime.of(service.spec().updateConfig()));
   }
 
   private void watchFor(Duration time) {

@@ -1,6 +1,7 @@
 package io.meshd.cli.service;
 
 import io.meshd.api.Availability;
+import io.meshd.api.MonitorTime;
 import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.ServiceVolumes;
@@ -43,8 +44,8 @@ public record Rollout(
     List<Tasks.Task> outdated,
     long skippedNodes,
     Map<String, Nodes.Node> nodes) {
-  /** Docker's default monitor time. The leader also reacts to a change within it. */
-  public static final Duration STABLE = Duration.ofSeconds(5);
+  /** The leader reacts to a change within this time. */
+  public static final Duration STABLE = MonitorTime.DEFAULT;
 
   private static final Duration RECENT = Duration.ofMinutes(2);
   private static final Duration LONG_AGO = Duration.ofDays(365);
@@ -310,8 +311,8 @@ public record Rollout(
           List.of());
     }
     if (hasConverged() && !isUpdating()) {
-      return new Verdict(
-          State.DONE, withWarning(count, wanted), monitor().plus(recentFailure(now)), ids);
+      Duration proof = MonitorTime.ofDeploy(service).plus(recentFailure(now));
+      return new Verdict(State.DONE, withWarning(count, wanted), proof, ids);
     }
     Optional<String> givenUp = givenUp();
     if (givenUp.isPresent()) {
@@ -524,17 +525,6 @@ public record Rollout(
   private boolean isStartedByDeploy(Tasks.Task task) {
     Map<String, String> labels = service.spec().labels();
     return labels != null && task.runId().equals(labels.get(ComposeLabels.START));
-  }
-
-  /** The leader monitors an update itself, but not a new service. */
-  private Duration monitor() {
-    long nanos =
-        Optional.ofNullable(service.spec().updateConfig())
-            .map(Services.UpdateConfig::monitor)
-            .orElse(0L);
-    return isJob() || service.previousSpec() != null
-        ? STABLE
-        : Duration.ofNanos(Math.max(nanos, STABLE.toNanos()));
   }
 
   private String lastError(List<Tasks.Task> tasks) {

@@ -2,6 +2,7 @@ package io.meshd.cli.service;
 
 import io.meshd.api.Availability;
 import io.meshd.api.FixedText;
+import io.meshd.api.MonitorTime;
 import io.meshd.api.Moves;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
@@ -119,7 +120,7 @@ final class SlotWatch {
     if (watches.hasHeld("idle", !busy, ClusterPoll.PATIENCE)) {
       throw failure(where, wanted.stream().filter(this::isInSlot).findAny().orElse(null));
     }
-    stable = watches.hasHeld("stable", runs, Convergence.monitor(now.service));
+    stable = watches.hasHeld("stable", runs, MonitorTime.of(now.service.spec().updateConfig()));
     return stable;
   }
 

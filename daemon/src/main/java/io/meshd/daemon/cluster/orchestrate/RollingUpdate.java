@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.FixedText;
+import io.meshd.api.MonitorTime;
 import io.meshd.api.Services;
 import io.meshd.api.TaskExits;
 import io.meshd.api.TaskHealth;
@@ -42,8 +43,6 @@ import org.jspecify.annotations.Nullable;
  * project's init service does.
  */
 final class RollingUpdate {
-  /** Swarm's default time within which the end of a new task counts as a failure of the update. */
-  private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
 
   /** The status message of a running update. */
   static final String IN_PROGRESS = FixedText.UPDATE_IN_PROGRESS.text();
@@ -193,7 +192,7 @@ final class RollingUpdate {
    * leader was proposing at that moment exist by now, and have got the new template.
    */
   private boolean precedesFirstTasks(Collection<Slot> slots) {
-    Instant proposed = plan.time(service.updatedAt()).minus(DEFAULT_MONITOR);
+    Instant proposed = plan.time(service.updatedAt()).minus(MonitorTime.DEFAULT);
     return service.previousSpec() != null
         && service.jobStatus() == null
         && service.specVersion() != service.previousSpecVersion()
@@ -355,10 +354,8 @@ final class RollingUpdate {
     return nanos == null ? otherwise : Duration.ofNanos(nanos);
   }
 
-  /** The monitor time; Docker's clients send 0 for the default. */
   private Duration monitor() {
-    Duration monitor = duration(config.monitor(), DEFAULT_MONITOR);
-    return monitor.isZero() ? DEFAULT_MONITOR : monitor;
+    return MonitorTime.of(config);
   }
 
   /** The monitor time once the last slot has its new task. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.service;
 
+import io.meshd.api.MonitorTime;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -214,15 +215,15 @@ final class ServiceView {
   }
 
   private static Services.UpdateConfig withDefaults(Services.@Nullable UpdateConfig config) {
+    long monitor = MonitorTime.of(config).toNanos();
     if (config == null) {
-      return new Services.UpdateConfig(1L, null, "pause", 5 * SECOND, 0.0, "stop-first");
+      return new Services.UpdateConfig(1L, null, "pause", monitor, 0.0, "stop-first");
     }
-    Long monitor = config.monitor();
     return new Services.UpdateConfig(
         config.parallelism(),
         config.delay(),
         config.failureAction(),
-        monitor == null || monitor == 0 ? 5 * SECOND : monitor,
+        monitor,
         config.maxFailureRatio(),
         config.order());
   }
