@@ -25,7 +25,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,9 +52,6 @@ public record Rollout(
   /** A node's clock that is slower by this much lets a task that was long pending count as old. */
   private static final Duration CLOCK_ERROR = Duration.ofSeconds(30);
 
-  /** How a leader of 0.8, which sends no {@code AwaitedService}, words a wait for a service. */
-  private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
-
   public enum State {
     WAITING,
     DONE,
@@ -70,17 +66,7 @@ public record Rollout(
 
   /** The service for which the leader holds back this one's update or tasks. */
   public Optional<String> awaitedService() {
-    if (service.time() != null) { // since 0.9
-      return Optional.ofNullable(service.awaitedService());
-    }
-    Stream<String> ofTasks =
-        current.stream()
-            .filter(Rollout::isWanted)
-            .flatMap(task -> Stream.ofNullable(task.status().err()));
-    return Stream.concat(Stream.ofNullable(reason()), ofTasks)
-        .flatMap(text -> AWAITS.matcher(text).results())
-        .map(match -> match.group(1))
-        .findFirst();
+    return Optional.ofNullable(service.awaitedService());
   }
 
   /** The update of a global service leaves the tasks of paused nodes as they are. */

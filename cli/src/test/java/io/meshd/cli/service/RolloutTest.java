@@ -10,8 +10,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -88,27 +86,5 @@ class RolloutTest {
             0,
             Map.of());
     assertEquals(expected, rollout.judge(Instant.EPOCH).state());
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "'', db",
-    "', \"Time\": \"t\"', ",
-    "', \"Time\": \"t\", \"AwaitedService\": \"cache\"', cache"
-  })
-  void readsTheAwaitedServiceFromATasksErrorOnlyForAnOlderLeader(
-      String fields, @Nullable String expected) throws IOException {
-    String task =
-        """
-        {"ID": "t", "DesiredState": "running", "Status": {"Err": "waiting for service db to run"}}
-        """;
-    Rollout rollout =
-        new Rollout(
-            Json.MAPPER.readValue("{\"Spec\": {}" + fields + "}", Services.Service.class),
-            List.of(Json.MAPPER.readValue(task, Tasks.Task.class)),
-            List.of(),
-            0,
-            Map.of());
-    assertEquals(Optional.ofNullable(expected), rollout.awaitedService());
   }
 }
