@@ -74,6 +74,15 @@ groups:
         annotations:
           summary: "{{ $value }} swarm nodes have the status Unknown and get no new tasks"
           description: "A disk may be full, or a manager locked. `meshctl node inspect` shows the reason."
+      # A disk that is nearly full is a finding. This one warns earlier, and needs no leader.
+      - alert: MeshdDiskFillsUp
+        expr: >-
+          (meshd_disk_free_bytes < 0.15 * (meshd_disk_free_bytes + meshd_disk_used_bytes) and predict_linear(meshd_disk_free_bytes[6h], 86400) <= 0) or (meshd_disk_free_inodes < 0.15 * (meshd_disk_free_inodes + meshd_disk_used_inodes) and predict_linear(meshd_disk_free_inodes[6h], 86400) <= 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.directory }} on {{ $labels.instance }} will run out of space or inodes within a day"
+          description: "Free some space, or enlarge the file system. From 90 %, `meshctl doctor` shows what takes the Docker Engine's space."
       - alert: MeshdTasksPending
         expr: meshd_cluster_tasks{state="pending"} > 0
         for: 5m

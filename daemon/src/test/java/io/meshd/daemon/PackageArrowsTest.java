@@ -131,18 +131,18 @@ class PackageArrowsTest {
       observe.doctor.check: cluster.control state
       observe.doctor.cluster: cluster.certs cluster.control cluster.history observe.doctor.check
                           observe.service raft state state.check state.format state.view state.volume
-      observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
+      observe.doctor.engine: cluster.control host.disk host.firewall host.link observe.doctor.check state
                           state.view tasks.engine
       observe.doctor.firewall: network.floating cluster.control host.firewall host.link host.socket http
                           network.ingress observe.doctor.check observe.doctor.peers state
-      observe.doctor.host: host.link host.linux host.log observe.doctor.check state
+      observe.doctor.host: host.disk host.link host.linux host.log observe.doctor.check state
       observe.doctor.peers: cluster.control network.forwarding observe.doctor.check state
       observe.doctor.traffic: host.link host.socket network.dns network.floating network.ingress
                           observe.doctor.check observe.doctor.host observe.doctor.peers state
                           state.view
       observe.findings:   cluster.control observe.doctor.access observe.doctor.check
                           observe.doctor.cluster observe.doctor.peers observe.service state
-      observe.metrics:    cluster.command http network.ingress observe.service raft state
+      observe.metrics:    cluster.command host.disk http network.ingress observe.service raft state
                           state.format state.view state.volume tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access
                           observe.findings observe.service state tasks.engine tasks.process tasks.runtime

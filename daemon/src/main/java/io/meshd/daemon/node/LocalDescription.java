@@ -1,10 +1,12 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.DiskLevel;
 import io.meshd.api.FlowCacheSetting;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.host.firewall.Ipv6EgressFilter;
 import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.http.ApiException;
@@ -37,6 +39,7 @@ final class LocalDescription implements SelfDescription.Source {
   private final HostFacts host;
   private final Engine engine;
   private final EngineLabels engineLabels;
+  private final NodeDisks disks;
 
   LocalDescription(MeshdConfig config, Engine engine, FlowCacheChoice flowCache) {
     this.flowCache = flowCache;
@@ -44,6 +47,12 @@ final class LocalDescription implements SelfDescription.Source {
     this.engine = engine;
     host = HostFacts.read(Version.TEXT, config.hostname());
     engineLabels = new EngineLabels(engine);
+    disks = new NodeDisks(config.dataDir(), engineLabels::directories);
+  }
+
+  /** The caller starts and closes them. */
+  NodeDisks disks() {
+    return disks;
   }
 
   HostFacts host() {
@@ -78,7 +87,7 @@ final class LocalDescription implements SelfDescription.Source {
 
   @Override
   public long changes() {
-    return engine.changes() + host.renames();
+    return engine.changes() + host.renames() + disks.changes();
   }
 
   private Map<String, String> bridgeLabels(ClusterState state) {
@@ -110,14 +119,17 @@ final class LocalDescription implements SelfDescription.Source {
     if (page != null && !page.getAddress().isLoopbackAddress()) {
       labels.put(NodeRecord.PAGE, page.getAddress().getHostAddress() + ":" + page.getPort());
     }
-    if (!engine.hasSocket()) {
-      return labels;
+    if (engine.hasSocket()) {
+      try {
+        labels.put(NodeRecord.DOCKER, engine.version().newest());
+        labels.putAll(engineLabels.read());
+      } catch (IOException | ApiException _) {
+        // no Docker Engine at the moment
+      }
     }
-    try {
-      labels.put(NodeRecord.DOCKER, engine.version().newest());
-      labels.putAll(engineLabels.read());
-    } catch (IOException | ApiException _) {
-      // no Docker Engine at the moment
+    DiskLevel pressure = disks.refresh().pressure(); // after the Engine has told its directories
+    if (pressure != DiskLevel.OK) {
+      labels.put(DiskLevel.LABEL, pressure.word());
     }
     return labels;
   }

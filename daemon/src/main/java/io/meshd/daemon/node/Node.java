@@ -3,6 +3,7 @@ package io.meshd.daemon.node;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.host.socket.SmallSegments;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.http.ApiException;
@@ -70,6 +71,7 @@ public final class Node implements AutoCloseable {
   private final StandbyPlugin standby;
   private final DeferredLeaveCleanup leaveCleanup;
   private final NodeApi api;
+  private final NodeDisks disks;
   private @Nullable PeriodicCheck shutdownWatch;
   private volatile boolean shuttingDown;
 
@@ -84,6 +86,7 @@ public final class Node implements AutoCloseable {
     Engine engine = new Engine(config.dockerSocket(), config.socket());
     flowCache = new FlowCacheChoice(config);
     LocalDescription description = new LocalDescription(config, engine, flowCache);
+    disks = description.disks();
     ApiServer server = new ApiServer(RestApi.serverSettings(description.host()));
     control = new ControlListener(server, active().map(ActiveNode::role));
     roles = new RoleOpener(config, new IdentityStore(config.dataDir()), control, description);
@@ -111,6 +114,7 @@ public final class Node implements AutoCloseable {
    */
   public synchronized void start() throws IOException, InterruptedException {
     shutdownWatch = NodeShutdown.watch(config, this::prepareShutdown);
+    disks.start();
     api.prepare();
     NodeIdentity identity = roles.storedIdentity();
     if (identity == null) {
@@ -300,6 +304,7 @@ public final class Node implements AutoCloseable {
       }
     }
     api.closeMountedSockets();
+    disks.close();
   }
 
   private static void closeTasksAndRole(ActiveNode node) {
@@ -307,6 +312,10 @@ public final class Node implements AutoCloseable {
     node.tasks().close();
     node.currentRole().close();
     node.flowCache().close();
+  }
+
+  NodeDisks disks() {
+    return disks;
   }
 
   /** Has the network plugin tell Docker that the node is in no cluster. */

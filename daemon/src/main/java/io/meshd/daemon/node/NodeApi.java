@@ -113,7 +113,10 @@ final class NodeApi implements AutoCloseable {
     tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
         node.active()
-            .map(now -> new NodeInspection(config, now.forwarding(), now.tasks(), now.role()));
+            .map(
+                now ->
+                    new NodeInspection(
+                        config, now.forwarding(), now.tasks(), now.role(), node.disks()));
     controlRoutes = node.active().map(now -> now.role().controlRoutes());
     plainServers = new PlainServers(RestApi.serverSettings(host));
     mountedSockets =

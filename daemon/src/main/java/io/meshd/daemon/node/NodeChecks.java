@@ -3,6 +3,7 @@ package io.meshd.daemon.node;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingGroups;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.network.dns.LimitedClient;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -23,6 +24,7 @@ import io.meshd.daemon.observe.doctor.cluster.StateSizeCheck;
 import io.meshd.daemon.observe.doctor.engine.ComposeContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.CutOffContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineCheck;
+import io.meshd.daemon.observe.doctor.engine.EngineUsageCheck;
 import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
 import io.meshd.daemon.observe.doctor.engine.OverlayDefaultsCheck;
 import io.meshd.daemon.observe.doctor.engine.PausedContainerCheck;
@@ -35,7 +37,7 @@ import io.meshd.daemon.observe.doctor.firewall.TaskHost;
 import io.meshd.daemon.observe.doctor.firewall.TaskPathCheck;
 import io.meshd.daemon.observe.doctor.host.DescriptorCheck;
 import io.meshd.daemon.observe.doctor.host.DiskCheck;
-import io.meshd.daemon.observe.doctor.host.EngineDiskCheck;
+import io.meshd.daemon.observe.doctor.host.DiskSpaceCheck;
 import io.meshd.daemon.observe.doctor.host.FailureCheck;
 import io.meshd.daemon.observe.doctor.host.KernelCheck;
 import io.meshd.daemon.observe.doctor.host.KernelLimitsCheck;
@@ -75,6 +77,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +103,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     Path dataDir = node.config().dataDir();
     int dataPort = role.identity().dataPathPort();
     int gossipPort = node.config().gossipPort();
+    NodeDisks.Reading disks = node.disks().refresh();
     QuorumCheck quorum = new QuorumCheck(here, clocks, this::isLeaderless);
 
     NodeDoctor doctor = new NodeDoctor(here.hostname(), here.links());
@@ -139,7 +143,8 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("names", new OldTaskDnsCheck(here, engine));
     doctor.add("flows", new FlowCheck(state, dataplane, node::counters));
     doctor.add("disk", new DiskCheck(here, dataDir));
-    doctor.add("disk", new EngineDiskCheck(node.tasks().plugin().engineInfo()));
+    doctor.add(
+        "disk", new EngineUsageCheck(here.hostname(), disks, node.tasks().usage(), Set.of()));
     doctor.add("state", new StateSizeCheck(here));
     doctor.add("limits", new DescriptorCheck());
     doctor.add("limits", new KernelLimitsCheck(dataDir));
@@ -178,6 +183,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("ports", new HostPortCheck(state, here.nodeId()));
     doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
     doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
+    doctor.add("disk", new DiskSpaceCheck(node.disks().last()));
     doctor.add("log", new LogCheck());
     doctor.add("loops", new LoopCheck(ControlLoop.all()));
     doctor.add("internal", new FailureCheck(node.tasks().reconciler().hold()));

@@ -5,6 +5,7 @@ import io.meshd.api.Mesh;
 import io.meshd.api.Overviews;
 import io.meshd.api.Traffic;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.network.forwarding.TaskConflicts;
@@ -29,7 +30,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
 record NodeInspection(
-    MeshdConfig config, NodeForwarding forwarding, NodeTasks tasks, ClusterRole role) {
+    MeshdConfig config,
+    NodeForwarding forwarding,
+    NodeTasks tasks,
+    ClusterRole role,
+    NodeDisks disks) {
   /** Explains the way of a packet through this node. */
   NodeTrace trace() {
     return new NodeTrace(
@@ -118,6 +123,7 @@ record NodeInspection(
         new MetricsSnapshot.Certificate(
             CertificateRenewal.dueAt(certificate, role.state()),
             certificate.getNotAfter().toInstant()),
+        disks.last(),
         findings);
   }
 

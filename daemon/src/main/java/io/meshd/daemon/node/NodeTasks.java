@@ -17,6 +17,7 @@ import io.meshd.daemon.tasks.container.ContainerSupervisor;
 import io.meshd.daemon.tasks.container.KeptImages;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineUsage;
 import io.meshd.daemon.tasks.plugin.EgressNetwork;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.plugin.NetworkPlugin;
@@ -57,6 +58,7 @@ final class NodeTasks implements AutoCloseable {
   private final Reconciler reconciler;
   private final StateHolder states = new StateHolder();
   private final NetworkPlugin plugin;
+  private final EngineUsage usage;
   private final KeptImages keptImages;
   private final NeededImages neededImages;
 
@@ -97,6 +99,7 @@ final class NodeTasks implements AutoCloseable {
                   () -> nodeName(nodeId),
                   reports));
       engine = new Engine(config.dockerSocket(), config.socket());
+      usage = new EngineUsage(engine);
       EgressNetwork egress = new EgressNetwork(engine);
       containers =
           opened.add(
@@ -157,7 +160,7 @@ final class NodeTasks implements AutoCloseable {
         role.get().identity().nodeId(),
         forwarding,
         sockets,
-        reports -> role.get().report(reports),
+        reports -> role.get().describeAndReport(reports),
         id -> registryAuth(role.get().state().tasks().get(id)),
         new TaskPayloads(() -> role.get().state()),
         new LocalSlots(role.get().identity().nodeId(), () -> role.get().state()));
@@ -255,6 +258,10 @@ final class NodeTasks implements AutoCloseable {
 
   Engine engine() {
     return engine;
+  }
+
+  EngineUsage usage() {
+    return usage;
   }
 
   /** The thread that the watchdog checks. */

@@ -1,8 +1,10 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.ApiVersion;
 import io.meshd.api.Availability;
+import io.meshd.api.DiskLevel;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.VersionFloor;
@@ -167,6 +169,12 @@ public record NodeRecord(
    */
   public String imageStore() {
     return engineLabels().getOrDefault(IMAGE_STORE, "");
+  }
+
+  /** The level of the node's fullest disk; OK also if its meshd is too old to report one. */
+  public DiskLevel disk() {
+    DiskLevel reported = ApiEnum.find(DiskLevel.values(), engineLabels().get(DiskLevel.LABEL));
+    return reported == null ? DiskLevel.OK : reported;
   }
 
   Map<String, String> engineLabels() {

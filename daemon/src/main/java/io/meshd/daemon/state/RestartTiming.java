@@ -85,6 +85,11 @@ public final class RestartTiming {
     return spec.restartPolicy() != null && spec.restartPolicy().is(RestartCondition.NONE);
   }
 
+  /** Whether the policy gives up after some failures. */
+  public static boolean limitsAttempts(Services.TaskSpec spec) {
+    return neverRestarts(spec) || maxAttempts(spec.restartPolicy()) > 0;
+  }
+
   /** Whether the policy's condition and attempts allow a restart after a slot's newest task. */
   public static boolean allowed(List<TaskRecord> newestFirst, Instant now) {
     TaskRecord ended = newestFirst.getFirst();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.DiskLevel;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
@@ -87,6 +88,20 @@ class ServiceRunTest extends ComposeOnSimulation {
     givenService("other", "--replicas 2 --constraint node.hostname==host2", "");
     returnNode(1);
     assertEquals("0/1/0", spread("db"));
+  }
+
+  @Test
+  void leavesTheNodeWithTheImageOnlyIfItIsFullAndHasNoData() {
+    givenDatabase(VOLUME);
+    givenService("web", "", "v1");
+    String own = start("web v2").nodeId();
+    int number = Integer.parseInt(own.substring(1));
+    describeNode(number, DiskLevel.LABEL, "low");
+    assertEquals(own, start("web v2").nodeId());
+    describeNode(number, DiskLevel.LABEL, "full");
+    assertNotEquals(own, start("web v2").nodeId());
+    describeNode(2, DiskLevel.LABEL, "full");
+    assertEquals("n2", start("db v2").nodeId());
   }
 
   @Test

@@ -87,6 +87,9 @@ public final class Libc {
   public static final int F_DUPFD_CLOEXEC = 1030;
   public static final int SIGKILL = 9;
 
+  /** The size of {@code struct statvfs} in 64-bit words. */
+  public static final int STATVFS_WORDS = 14;
+
   private static final int LONGEST_ERROR = 1024;
 
   private static final Linker LINKER = Linker.nativeLinker();
@@ -124,6 +127,7 @@ public final class Libc {
   private static final MemorySegment UNSHARE = function("unshare");
   private static final MemorySegment MOUNT = function("mount");
   private static final MemorySegment UMOUNT2 = function("umount2");
+  private static final MemorySegment STATVFS = function("statvfs");
   private static final MemorySegment SOCKET = function("socket");
   private static final MemorySegment BIND = function("bind");
   private static final MemorySegment SETSOCKOPT = function("setsockopt");
@@ -252,6 +256,16 @@ public final class Libc {
   public static int umount2(String target, int flags) {
     try (Arena arena = Arena.ofConfined()) {
       return intResult(call(UMOUNT2, arena.allocateFrom(target).address(), flags, 0, 0, 0, 0));
+    }
+  }
+
+  /** {@code words}: {@link #STATVFS_WORDS} of them, which receive the structure. */
+  public static int statvfs(String path, long[] words) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment stat = arena.allocate(JAVA_LONG, STATVFS_WORDS);
+      long result = call(STATVFS, arena.allocateFrom(path).address(), stat.address(), 0, 0, 0, 0);
+      MemorySegment.copy(stat, JAVA_LONG, 0, words, 0, STATVFS_WORDS);
+      return intResult(result);
     }
   }
 

@@ -23,6 +23,8 @@ public final class SelfDescription implements AutoCloseable {
   /** Interval of the readings while nothing tells of a change: an Engine may get other labels. */
   private static final Duration READ_INTERVAL = Duration.ofSeconds(20);
 
+  private static final Duration FLUSH_LIMIT = Duration.ofSeconds(5);
+
   private final String self;
   private final Source own;
   private final NodeCredentials credentials;
@@ -59,7 +61,10 @@ public final class SelfDescription implements AutoCloseable {
       return read();
     }
 
-    /** Another number than before after a rename, or if the Engine came or went. Does not wait. */
+    /**
+     * Another number than before after a rename, if the Engine came or went, or a disk's level has
+     * changed. Does not wait.
+     */
     long changes();
   }
 
@@ -85,6 +90,11 @@ public final class SelfDescription implements AutoCloseable {
 
   public void start() {
     loop.start();
+  }
+
+  /** Reads the description now, and waits some seconds until the state has it. */
+  public void flush() throws InterruptedException {
+    loop.wakeAndAwait(FLUSH_LIMIT);
   }
 
   private void report() throws IOException, InterruptedException {

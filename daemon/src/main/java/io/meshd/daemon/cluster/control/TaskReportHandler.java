@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.api.Json;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
@@ -71,8 +72,8 @@ public final class TaskReportHandler {
     boolean first;
     synchronized (this) {
       for (Command.Report sent : reports) {
-        Command.Report report = fitted(sent.knownTo(writer.state()), full);
-        TaskRecord task = taskOf(nodeId, report, writer.state());
+        TaskRecord task = taskOf(nodeId, sent, writer.state());
+        Command.Report report = fitted(unlessStarted(sent, task).knownTo(writer.state()), full);
         if (task != null
             && (!task.status().equals(report.status())
                 || (report.repliesRouted() != null && task.overlayPorts() != null))) {
@@ -92,6 +93,20 @@ public final class TaskReportHandler {
         throw new ApiException(refused.reason().httpStatus(), refused.message());
       }
     }
+  }
+
+  /**
+   * A node that has lost the file of a started task, as on a full disk, prepares it again and may
+   * reject it. A job's task then counts as failed, because a rejected one may be run elsewhere.
+   */
+  private static Command.Report unlessStarted(Command.Report report, @Nullable TaskRecord task) {
+    TaskRecord.Status status = report.status();
+    return task != null
+            && task.jobIteration() != null
+            && status.state() == TaskState.REJECTED
+            && (task.status().state() == TaskState.STARTING || task.status().started())
+        ? report.with(status.in(TaskState.FAILED, status.timestamp()))
+        : report;
   }
 
   /** The same for the result of a pull. */

@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -69,6 +71,28 @@ final class JobRun {
     }
   }
 
+  /**
+   * The first task of this run that each node has rejected, by node ID, if the job's attempts are
+   * limited. These stay whatever the history's limit is, so that each leader knows which nodes are
+   * left; see {@link SlotPlacement#retriesElsewhere}.
+   *
+   * @param newestFirst the tasks of one slot
+   */
+  static Map<String, TaskRecord> firstRejections(
+      ServiceRecord service, List<TaskRecord> newestFirst) {
+    return newestFirst.stream()
+        .filter(task -> task.jobIteration() != null && RestartTiming.limitsAttempts(task.spec()))
+        .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
+        .filter(task -> task.status().state() == TaskState.REJECTED)
+        .collect(Collectors.toMap(TaskRecord::nodeId, task -> task, (_, older) -> older));
+  }
+
+  /** Tells the tasks among these that {@link #firstRejections} has. */
+  Predicate<TaskRecord> isFirstRejection(List<TaskRecord> newestFirst) {
+    Map<String, TaskRecord> first = firstRejections(service, newestFirst);
+    return task -> task.equals(first.get(task.nodeId()));
+  }
+
   /** Trims the history of each slot over all runs, but keeps what this run has achieved. */
   void trim(List<TaskRecord> tasks, TaskHistory history) {
     boolean global = ServiceSpecs.global(service.spec());
@@ -80,9 +104,11 @@ final class JobRun {
             slot ->
                 history.trim(
                     slot,
-                    task ->
-                        has(task)
-                            && (task.equals(slot.getFirst())
-                                || task.status().state() == TaskState.COMPLETE)));
+                    isFirstRejection(slot)
+                        .or(
+                            task ->
+                                has(task)
+                                    && (task.equals(slot.getFirst())
+                                        || task.status().state() == TaskState.COMPLETE))));
   }
 }

@@ -28,10 +28,11 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks the node for the next task. Among suitable nodes it follows the placement preferences, then
- * avoids nodes with many {@link RecentFailures} of the service's tasks, then prefers the fewest
- * tasks of the service, the fewest failures, an {@link ImagePull}, the fewest tasks, and the lowest
- * ID. Tasks placed by this picker count too. A node whose check throws an exception is unsuitable.
+ * Picks the node for the next task. Among suitable nodes it avoids those with a nearly full disk,
+ * then follows the placement preferences, then avoids nodes with many {@link RecentFailures} of the
+ * service's tasks, then prefers the fewest tasks of the service, the fewest failures, an {@link
+ * ImagePull}, the fewest tasks, and the lowest ID. Tasks placed by this picker count too. A node
+ * whose check throws an exception is unsuitable.
  */
 final class NodePicker {
   private final ClusterState state;
@@ -293,6 +294,7 @@ final class NodePicker {
       String present) {
     RecentFailures.Counts failed = failuresOf(service);
     return Comparator.<NodeRecord, Boolean>comparing(node -> avoided.contains(node.id()))
+        .thenComparing(NodeRecord::disk)
         .thenComparing(
             new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
                 .comparator())

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.DiskLevel;
 import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
@@ -170,10 +171,10 @@ public final class OneOffPlacement {
         .orElse(null);
   }
 
-  /** Prefers the node of one of these tasks, which has the image. */
+  /** Prefers the node of one of these tasks, which has the image, and so needs little space. */
   private Place anywhere(long slot, List<TaskRecord> own) {
     NodeRecord present = presentNode(own);
-    if (present != null && obstacle(present) == null) {
+    if (present != null && present.disk() != DiskLevel.FULL && obstacle(present) == null) {
       return new Place(slot, present.id());
     }
     Set<String> tooOld =

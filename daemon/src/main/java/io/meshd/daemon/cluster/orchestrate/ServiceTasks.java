@@ -99,7 +99,7 @@ final class ServiceTasks {
     } else {
       slots(job.begin(tasks)).stream()
           .filter(slot -> slot.created)
-          .forEach(slot -> history.makeRoom(slot.tasks, _ -> false));
+          .forEach(slot -> history.makeRoom(slot.tasks, job.isFirstRejection(slot.tasks)));
       job.trim(tasks, history);
     }
   }

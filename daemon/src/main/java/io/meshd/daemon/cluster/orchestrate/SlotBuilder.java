@@ -359,8 +359,8 @@ final class SlotBuilder {
       if (newest == null || !task.id().equals(newest.id()) || failedMove) {
         plan.end(task, TaskState.SHUTDOWN);
       } else if (!RestartTiming.allowed(slot.tasks, plan.now())) {
-        plan.end(task, TaskState.COMPLETE);
-        slot.restartBlocked = true;
+        slot.restartBlocked |= !placement.retriesElsewhere(slot);
+        plan.end(task, slot.restartBlocked ? TaskState.COMPLETE : TaskState.SHUTDOWN);
       } else {
         Instant restartTime = restartTime(slot, task);
         if (restartTime.isAfter(plan.now())) {

@@ -1,5 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import com.google.common.collect.Sets;
+import io.meshd.api.DiskLevel;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
@@ -162,6 +164,21 @@ final class SlotPlacement {
     return !tried.containsAll(suitable) && homes.of(slot).mayLeave();
   }
 
+  /**
+   * Whether a job's slot gets another task although its restart policy allows none: a node that is
+   * short of disk space has rejected the last one, whose process has therefore never run, the slot
+   * has no data, and a node that has not rejected it can take it.
+   */
+  boolean retriesElsewhere(Slot slot) {
+    TaskRecord last = slot.tasks.getFirst();
+    NodeRecord node = state.nodes().get(last.nodeId());
+    return node != null
+        && node.disk() != DiskLevel.OK
+        && last.equals(JobRun.firstRejections(service, slot.tasks).get(node.id()))
+        && hasUntriedNode(slot)
+        && homes.of(slot).homes().isEmpty();
+  }
+
   /** See {@link RecentFailures#isFirst}. */
   boolean isFirstFailure(TaskRecord task, NodeRecord node) {
     return picker.isFirstFailure(task, node);
@@ -170,7 +187,7 @@ final class SlotPlacement {
   private Set<String> rejectedBy(Slot slot) {
     TaskRecord last = slot.lastPlaced();
     return last != null && last.status().state() == TaskState.REJECTED && service.isUpToDate(last)
-        ? picker.rejectedBy(last)
+        ? Sets.union(picker.rejectedBy(last), JobRun.firstRejections(service, slot.tasks).keySet())
         : Set.of();
   }
 }

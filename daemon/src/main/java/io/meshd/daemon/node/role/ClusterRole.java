@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
@@ -13,6 +14,7 @@ import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.dataplane.RoundTrip;
@@ -43,6 +45,7 @@ public abstract sealed class ClusterRole implements AutoCloseable
 
   private final NodeIdentity identity;
   private final NodeCredentials credentials;
+  private volatile @Nullable SelfDescription description;
 
   ClusterRole(NodeContext context) {
     identity = context.identity();
@@ -85,9 +88,30 @@ public abstract sealed class ClusterRole implements AutoCloseable
 
   /** Keeps this node's description in the state up to date. */
   final void describeBy(NodeContext context, SelfDescription.Sink to) {
-    parts.add(
-        new SelfDescription(identity.nodeId(), context.description(), credentials, this::state, to),
-        SelfDescription::start);
+    SelfDescription own =
+        new SelfDescription(identity.nodeId(), context.description(), credentials, this::state, to);
+    description = own;
+    parts.add(own, SelfDescription::start);
+  }
+
+  /**
+   * Like {@link #report}, but first updates the description if a job's task is rejected: the leader
+   * decides by the level of this node's disks whether to try the job elsewhere.
+   */
+  public final void describeAndReport(List<Command.Report> reports)
+      throws IOException, InterruptedException {
+    SelfDescription own = description;
+    if (own != null && reports.stream().anyMatch(this::rejectsJob)) {
+      own.flush();
+    }
+    report(reports);
+  }
+
+  private boolean rejectsJob(Command.Report report) {
+    TaskRecord task = state().tasks().get(report.taskId());
+    return report.status().state() == TaskState.REJECTED
+        && task != null
+        && task.jobIteration() != null;
   }
 
   /** Writes commands to the log; null unless this node leads. */

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.metrics;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.command.CommitTimes;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.ClusterState;
@@ -41,6 +42,7 @@ public record MetricsSnapshot(
       Mesh.@Nullable Gossip gossip,
       @Nullable Log log,
       Certificate certificate,
+      NodeDisks.Reading disks,
       List<Finding> findings) {}
 
   /** The times of the node's certificate; {@code renewal} is in the past while renewals fail. */

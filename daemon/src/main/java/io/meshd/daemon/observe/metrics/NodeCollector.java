@@ -5,6 +5,8 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.Mesh;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.CommitTimes;
+import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.raft.LogStatus;
@@ -43,6 +45,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Converts one {@link MetricsSnapshot} to metrics, in base units. Only the leader shows the
@@ -88,6 +92,7 @@ final class NodeCollector implements MultiCollector {
       if (now != null) {
         state(now);
         certificate(now.certificate());
+        disks(now.disks());
         passes(now.passes());
         ports(now.ports());
         links(ReportedLinks.of(now.state(), now.paths()));
@@ -322,6 +327,39 @@ final class NodeCollector implements MultiCollector {
           "meshd_certificate_renewal_timestamp_seconds",
           "Unix time at which this node's TLS certificate is due for renewal.",
           certificate.renewal().getEpochSecond());
+    }
+
+    private void disks(NodeDisks.Reading disks) {
+      Map<Labels, DiskSpace> all = new LinkedHashMap<>();
+      Stream.ofNullable(disks.own()).forEach(disk -> all.put(labels("meshd", disk), disk));
+      disks.engine().forEach(disk -> all.put(labels("engine", disk), disk));
+      String of = " on a file system of meshd or the Docker Engine";
+      perDisk("free_bytes", "Free bytes" + of + ".", all, disk -> disk.bytes().free());
+      perDisk("used_bytes", "Used bytes" + of + ".", all, disk -> disk.bytes().used());
+      perDisk(
+          "free_inodes",
+          "Free inodes" + of + "; 0 if it has no limit.",
+          all,
+          disk -> disk.inodes().free());
+      perDisk(
+          "used_inodes",
+          "Used inodes" + of + "; 0 if it has no limit.",
+          all,
+          disk -> disk.inodes().used());
+    }
+
+    private static Labels labels(String owner, DiskSpace disk) {
+      return Labels.of("owner", owner, "directory", disk.directory().toString());
+    }
+
+    private void perDisk(
+        String name, String help, Map<Labels, DiskSpace> disks, ToLongFunction<DiskSpace> value) {
+      gauges(
+          "meshd_disk_" + name,
+          help,
+          disks.entrySet(),
+          Map.Entry::getKey,
+          each -> (double) value.applyAsLong(each.getValue()));
     }
 
     private void passes(PassStatus passes) {

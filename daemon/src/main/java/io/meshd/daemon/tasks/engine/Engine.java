@@ -227,7 +227,16 @@ public final class Engine {
     }
   }
 
-  /** Requests a document as {@link #document} does; null when the Engine does not have it. */
+  /** Requests a document that may take long, in that version or the nearest one. */
+  JsonNode document(String apiVersion, String pathAndQuery, Duration limit) throws IOException {
+    try (EngineAnswer answer = call("GET", apiVersion, pathAndQuery, null, Map.of(), limit)) {
+      return answer.json();
+    }
+  }
+
+  /**
+   * Requests a document as {@link #document(String)} does; null when the Engine does not have it.
+   */
   public @Nullable JsonNode find(String pathAndQuery) throws IOException {
     try {
       return document(pathAndQuery);

@@ -41,6 +41,7 @@ public final class EngineLabels {
   private Map<String, String> known = Map.of();
   private long nextRead = System.nanoTime();
   private long changes;
+  private volatile List<Path> directories = List.of();
 
   public EngineLabels(Engine engine) {
     this(engine, LegacyPlugins.DIRECTORIES);
@@ -62,6 +63,7 @@ public final class EngineLabels {
       nextRead = System.nanoTime() + FRESH_NANOS;
       try {
         JsonNode info = engine.document("/info");
+        directories = EngineDirectories.of(info);
         Map<String, String> labels = parsed(info.path("Labels"));
         String generic = generic(info.path("GenericResources"));
         if (!generic.isEmpty()) {
@@ -79,6 +81,14 @@ public final class EngineLabels {
       }
     }
     return known;
+  }
+
+  /**
+   * The {@link EngineDirectories} at the last {@link #read} that the Engine has answered, because a
+   * full disk may have stopped it since. Does not wait.
+   */
+  public List<Path> directories() {
+    return directories;
   }
 
   /** {@code loaded}: built-in drivers and loaded legacy plugins, by type. */

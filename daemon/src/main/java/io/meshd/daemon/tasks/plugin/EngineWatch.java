@@ -50,7 +50,6 @@ final class EngineWatch implements AutoCloseable {
           .neverStuck();
 
   private volatile boolean present;
-  private volatile JsonNode info = MissingNode.getInstance();
 
   /** Whether the Engine has told its data directory since it was last away. */
   private volatile boolean rootKnown;
@@ -87,10 +86,6 @@ final class EngineWatch implements AutoCloseable {
 
   void wake() {
     comparing.wake();
-  }
-
-  JsonNode info() {
-    return info;
   }
 
   /** Notes an error that the plugin returned: dockerd may have failed to start a container then. */
@@ -140,7 +135,7 @@ final class EngineWatch implements AutoCloseable {
     }
     overlays.awaitState();
     try {
-      readInfo(); // before the steps that fail on a full disk
+      readInfo();
       bridgeDevices.accept(BridgeDevices.in(engine.document(BridgeDevices.LIST)));
       String device = new EgressNetwork(engine).review(overlays.state());
       try {
@@ -167,8 +162,7 @@ final class EngineWatch implements AutoCloseable {
 
   private void readInfo() throws IOException {
     if (!rootKnown) {
-      info = engine.document("/info");
-      hostsFiles.setRoot(Path.of(info.path("DockerRootDir").asText()));
+      hostsFiles.setRoot(Path.of(engine.document("/info").path("DockerRootDir").asText()));
       rootKnown = true;
     }
   }

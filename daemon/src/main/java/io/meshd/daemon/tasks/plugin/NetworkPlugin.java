@@ -1,6 +1,5 @@
 package io.meshd.daemon.tasks.plugin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.dns.NodeNames;
@@ -180,11 +179,6 @@ public final class NetworkPlugin implements AutoCloseable {
     released.start();
     managed.start();
     swarm.start();
-  }
-
-  /** The Engine's {@code /info} when it last connected; a missing node if it never has. */
-  public JsonNode engineInfo() {
-    return watch.info();
   }
 
   public List<CutOffContainer> cutOffContainers() {

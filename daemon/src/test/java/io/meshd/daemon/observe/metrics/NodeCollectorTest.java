@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.TaskState;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.network.ingress.PortStatus.Usage;
 import io.meshd.daemon.state.ClusterState;
@@ -34,6 +35,7 @@ class NodeCollectorTest {
             null,
             null,
             CERTIFICATE,
+            NodeDisks.Reading.NONE,
             List.of());
     NodeCollector collector =
         new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node));
@@ -69,6 +71,7 @@ class NodeCollectorTest {
             null,
             null,
             CERTIFICATE,
+            NodeDisks.Reading.NONE,
             List.of());
     assertEquals(
         List.of(1000.0, 400.0),
@@ -93,6 +96,7 @@ class NodeCollectorTest {
             null,
             null,
             CERTIFICATE,
+            NodeDisks.Reading.NONE,
             List.of());
     return new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), leader))
         .collect().stream()

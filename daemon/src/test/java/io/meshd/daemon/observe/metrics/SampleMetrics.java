@@ -1,8 +1,11 @@
 package io.meshd.daemon.observe.metrics;
 
+import io.meshd.api.DiskLevel;
 import io.meshd.api.Json;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.command.CommitTimes;
+import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.TestCluster;
@@ -18,6 +21,7 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapsho
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -64,6 +68,7 @@ public final class SampleMetrics {
             new LogStatus(1, 1, 1, 1, true, true, 1),
             new CommitTimes.Reading(new double[] {Double.POSITIVE_INFINITY}, new long[1], 0)),
         new MetricsSnapshot.Certificate(Instant.EPOCH, Instant.EPOCH),
+        new NodeDisks.Reading(DiskSpace.of(Path.of("/")), false, List.of(), DiskLevel.OK),
         List.of());
   }
 

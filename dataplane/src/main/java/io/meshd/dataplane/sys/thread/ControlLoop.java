@@ -63,6 +63,10 @@ public final class ControlLoop implements AutoCloseable {
   private volatile boolean woken;
   private volatile boolean urgent;
 
+  // Passes are numbered from 1, and only the loop's thread writes these.
+  private volatile long begunPass;
+  private volatile long succeededPass;
+
   /**
    * @param name of the thread, and of the loop in doctor and in the metrics
    * @param job what a pass does, to follow "cannot", such as "update the firewall rules"
@@ -167,6 +171,13 @@ public final class ControlLoop implements AutoCloseable {
     }
   }
 
+  /** Does the same, and waits for a limited time until such a pass has succeeded. */
+  public void wakeAndAwait(Duration limit) throws InterruptedException {
+    long before = begunPass;
+    wake();
+    await(limit.toNanos(), () -> succeededPass > before);
+  }
+
   /** Also ends a {@link #pause}. */
   public void wakeUrgently() {
     urgent = true;
@@ -218,10 +229,15 @@ public final class ControlLoop implements AutoCloseable {
 
   private void run() {
     try {
-      while (!stopped) {
+      for (long number = 1; !stopped; number++) {
         woken = false;
         requestedDelay = null;
+        begunPass = number;
         boolean done = attempt(pass);
+        if (done) {
+          succeededPass = number;
+          changed.signal();
+        }
         if (done && once) {
           break;
         }

@@ -1,7 +1,9 @@
 package io.meshd.daemon.observe.doctor.host;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.DiskLevel;
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.host.disk.DiskSpace;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -23,18 +25,16 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Checks the free space where the state is kept, and how long a small synced write takes. */
+/**
+ * Checks how long a small synced write takes where the state is kept, and that a small disk has
+ * space for it. {@link DiskSpaceCheck} reports a disk that is filling up.
+ */
 public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
   private static final int WRITES = 9;
   private static final int WRITE_BYTES = 4096;
   private static final long SLOW_MILLIS = 100;
   private static final long LOW_MEBIBYTES = 256;
   private static final long LIMIT_NANOS = 3_000_000_000L;
-  private static final String FREE_SPACE_FIX =
-      "free some disk space: on a full disk, changes to the swarm fail and logs are lost";
-
-  /** ENOSPC as the C library words it. */
-  private static final String NO_SPACE = "No space left on device";
 
   private static final long HUNG_SECONDS = 7;
 
@@ -78,7 +78,7 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
    *
    * @param manager whether changes of the swarm wait for this disk
    */
-  static void judge(Path directory, boolean manager, Notes notes) {
+  static void judge(Path directory, boolean manager, Notes notes) throws IOException {
     double median;
     try {
       median = medianMillis(directory);
@@ -86,12 +86,13 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
       cannotWrite(directory, reason(e), notes);
       return;
     }
-    long free = freeMebibytes(directory);
-    if (free < LOW_MEBIBYTES) {
+    DiskSpace space = DiskSpace.of(directory);
+    long free = space.bytes().free() >> 20;
+    if (free < LOW_MEBIBYTES && space.level() == DiskLevel.OK) {
       notes.warning(
           FindingCode.DISK_LOW,
           "only %d MiB are free in %s".formatted(free, directory),
-          FREE_SPACE_FIX);
+          DiskSpaceCheck.OWN_FIX);
     }
     if (median > SLOW_MILLIS && manager) {
       notes.warning(
@@ -106,26 +107,20 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
   }
 
   private static void cannotWrite(Path directory, String reason, Notes notes) {
-    if (!reason.equals(NO_SPACE)) {
+    if (!isFull(directory)) {
       notes.error(
           FindingCode.DISK_UNWRITABLE,
           "cannot write to %s: %s".formatted(directory, reason),
           "make the directory writable: until then, this node starts no tasks");
-    } else if (freeMebibytes(directory) == 0) {
-      notes.error(
-          FindingCode.DISK_FULL,
-          "the file system of %s is full".formatted(directory),
-          FREE_SPACE_FIX);
-    } else {
-      notes.error(
-          FindingCode.DISK_FULL,
-          "the file system of %s has free space, but no free inodes".formatted(directory),
-          "delete files on that file system, even small ones; `df -i` shows inode usage");
     }
   }
 
-  private static long freeMebibytes(Path directory) {
-    return directory.toFile().getUsableSpace() >> 20;
+  private static boolean isFull(Path directory) {
+    try {
+      return DiskSpace.of(directory).level() == DiskLevel.FULL;
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   private static String reason(IOException e) {

@@ -1,12 +1,14 @@
 package io.meshd.daemon.observe.doctor.host;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
-import io.meshd.api.Json;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.observe.doctor.check.Notes;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,14 +36,17 @@ class DiskCheckTest {
   void reportsFullDisk() throws Exception {
     mount("size=1m");
     Files.write(folder.resolve("ballast"), new byte[1 << 20]);
-    assertError("the file system of " + folder + " is full");
+    assertError("the file system of " + folder + " is full: 100 % are used, and 0 MiB are free");
   }
 
   @Test
   void reportsExhaustedInodes() throws Exception {
     mount("size=300m,nr_inodes=2");
     Files.createFile(folder.resolve("file"));
-    assertError("the file system of " + folder + " has free space, but no free inodes");
+    assertError(
+        "the file system of "
+            + folder
+            + " is full: 100 % of its inodes are used, and 0 are free (`df -i`)");
   }
 
   @Test
@@ -61,46 +66,52 @@ class DiskCheckTest {
   @ParameterizedTest
   @CsvSource({
     "0, 0, ok",
-    "39, 0, engine_disk_low",
+    "35, 0, ok",
+    "37, 0, engine_disk_low",
     "40, 0, engine_disk_full",
     "0, 2, engine_disk_full"
   })
-  void checksDataRootOfEngine(int usedMebibytes, int inodes, String code) throws Exception {
+  void checksEachFileSystemOfEngineOnce(int usedMebibytes, int inodes, String code)
+      throws Exception {
     mount("size=40m,nr_inodes=" + inodes);
     Files.write(folder.resolve("ballast"), new byte[usedMebibytes << 20]);
-    Notes notes = new Notes("n1", "disk");
-
-    new EngineDiskCheck(Json.MAPPER.createObjectNode().put("DockerRootDir", folder.toString()))
-        .run(notes);
-
-    assertEquals(List.of(code), notes.findings().stream().map(Finding::code).toList());
+    Path missing = folder.resolve("missing");
+    assertEquals(
+        List.of(code), codes(measure(missing, folder, missing, folder.resolve("ballast"))));
   }
 
   @Test
-  void findsImageStoreOfContainerd() throws Exception {
-    mount("size=1m");
-    Path config = folder.resolve("config.toml");
-    var check =
-        new EngineDiskCheck(
-            Json.MAPPER.readTree(
-                """
-                {"DockerRootDir":"/d","DriverStatus":[["driver-type","io.containerd.snapshotter.v1"]],
-                "Containerd":{"Address":"/run/containerd/containerd.sock"}}"""));
-
-    Files.writeString(config, "#root = '/old'\n[plugins]\nroot = '/other'\n");
-    assertEquals(List.of("/d", "/var/lib/containerd"), check.directories(config));
-    Files.writeString(config, "version = 2\nroot = \"/images\" # moved\n");
-    assertEquals(List.of("/d", "/images"), check.directories(config));
+  void reportsFewInodesOnceIfMeshdAndEngineShareTheDisk() throws Exception {
+    mount("size=300m,nr_inodes=100");
+    for (int i = 0; i < 92; i++) {
+      Files.createFile(folder.resolve("file" + i));
+    }
+    assertEquals(List.of("disk_low"), codes(measure(folder)));
+    assertEquals(List.of("engine_disk_low"), codes(measure(folder, folder)));
   }
 
-  private void assertError(String text) {
+  private static List<String> codes(Notes notes) {
+    return notes.findings().stream().map(Finding::code).toList();
+  }
+
+  private static Notes measure(Path dataDir, Path... ofEngine) {
+    Notes notes = new Notes("n1", "disk");
+    try (NodeDisks disks = new NodeDisks(dataDir, () -> List.of(ofEngine))) {
+      disks.start();
+      await().until(() -> !disks.refresh().equals(NodeDisks.Reading.NONE));
+      new DiskSpaceCheck(disks.last()).run(notes);
+    }
+    return notes;
+  }
+
+  private void assertError(String text) throws IOException {
     Finding finding = examine();
     assertEquals(text, finding.text());
     assertEquals(Result.ERROR, finding.result());
   }
 
-  private Finding examine() {
-    Notes notes = new Notes("n1", "disk");
+  private Finding examine() throws IOException {
+    Notes notes = measure(folder);
     DiskCheck.judge(folder, false, notes);
     assertEquals(1, notes.findings().size(), notes.findings().toString());
     return notes.findings().getFirst();
