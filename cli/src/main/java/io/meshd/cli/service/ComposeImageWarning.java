@@ -20,8 +20,8 @@ final class ComposeImageWarning {
         spec.path("Labels")
             .propertyStream()
             .collect(Collectors.toMap(Map.Entry::getKey, label -> label.getValue().asText()));
-    boolean keeps = spec.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES);
-    if (!labels.containsKey(ComposeLabels.LIFE_CYCLE)
+    boolean keeps = ComposeLabels.of(spec).keepVolumes;
+    if (!ComposeLabels.of(spec).lifeCycle
         || DisposableData.isSet(labels)
         || (keeps && staysOnItsNode(spec))) {
       return Optional.empty();

@@ -509,8 +509,7 @@ public record Rollout(
 
   /** Such a run counts like a new task, whatever has ended the one before. */
   private boolean isStartedByDeploy(Tasks.Task task) {
-    Map<String, String> labels = service.spec().labels();
-    return labels != null && task.runId().equals(labels.get(ComposeLabels.START));
+    return ComposeLabels.starts(service.spec(), task.runId());
   }
 
   private String lastError(List<Tasks.Task> tasks) {

@@ -164,7 +164,7 @@ public final class ServiceRun extends CliCommand {
 
   /** As in a deploy, a tag of the project's node comes before the registry's. */
   private boolean useTagOfProjectNode(SpecTree spec) {
-    String node = spec.root().path("Labels").path(ComposeLabels.NODE).asText();
+    String node = ComposeLabels.of(spec.root()).node;
     if (!SpecTree.strings(spec.placement(), "Constraints").contains(ComposeLabels.tieTo(node))
         || !api().getTree(Paths.INFO).at("/Swarm/NodeID").asText().equals(node)) {
       return false;

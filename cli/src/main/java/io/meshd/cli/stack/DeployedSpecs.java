@@ -8,7 +8,6 @@ import io.meshd.api.Services;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
-import io.meshd.cli.stack.compose.ComposePlan;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -55,7 +54,7 @@ final class DeployedSpecs {
   }
 
   boolean wasComposeProject() {
-    return before.values().stream().map(Services.Service::spec).anyMatch(ComposePlan::hasMade);
+    return before.values().stream().anyMatch(one -> ComposeLabels.node(one.spec()) != null);
   }
 
   private void remember(String name, Services.Service service) {

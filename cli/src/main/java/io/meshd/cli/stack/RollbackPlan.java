@@ -179,7 +179,7 @@ final class RollbackPlan implements DeployPlan {
     } else {
       if (step.stoppedAtEngine()) {
         // Without the label, the new spec would start a new container.
-        stack.change(name, spec -> spec.withObject("/Labels").put(ComposeLabels.STOPPED, "true"));
+        stack.change(name, spec -> ComposeLabels.add(spec, labels -> labels.stopped = true));
       }
       // The leader refuses this if the service has been edited since the plan was made.
       var _ = VersionedChange.make(() -> post(read(step), step.spec(), Deploys.ROLLBACK));

@@ -42,8 +42,7 @@ final class RunningJobs {
     services.keySet().forEach(name -> awaited.addAll(order.needs(name)));
     services.forEach(
         (name, service) -> {
-          Map<String, String> labels = service.spec().labels();
-          boolean labelled = labels != null && labels.containsKey(ComposeLabels.AWAITED);
+          boolean labelled = !ComposeLabels.names(service.spec(), ComposeLabels.AWAITED).isEmpty();
           if (service.jobStatus() != null && (labelled || awaited.contains(name))) {
             jobs.put(name, order.needs(name));
           }

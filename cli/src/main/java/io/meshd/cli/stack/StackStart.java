@@ -141,7 +141,7 @@ public final class StackStart extends CliCommand {
     List<Tasks.Task> ended = tasks.stream().filter(task -> task.status().hasEnded()).toList();
     List<Tasks.Task> kept = ended.stream().filter(task -> task.status().exits() != null).toList();
     if (!kept.isEmpty()) {
-      spec.withObject("/Labels").put(ComposeLabels.START, kept.getFirst().runId());
+      ComposeLabels.add(spec, labels -> labels.start = kept.getFirst().runId());
     } else if (ended.size() == tasks.size()) { // as after a prune of its container
       spec.withObject("/TaskTemplate")
           .put("ForceUpdate", spec.at("/TaskTemplate/ForceUpdate").asLong() + 1);

@@ -49,8 +49,7 @@ public final class StackStop extends CliCommand {
         for (String name : group) {
           out().println("Stopping service " + name);
           out().flush();
-          services.change(
-              name, spec -> spec.withObject("/Labels").put(ComposeLabels.STOPPED, "true"));
+          services.change(name, spec -> ComposeLabels.add(spec, labels -> labels.stopped = true));
         }
         // The tasks of a service that somebody has started again would never stop.
         stops.await(() -> services.tasks(started(group).isEmpty() ? group : List.of()));

@@ -24,6 +24,7 @@ public record NodeContainer(
     @JsonProperty("Directory") @Nullable String directory,
     @JsonProperty("Mounts") List<Mounted> mounts) {
   private static final String COMPOSE = "com.docker.compose.";
+  public static final String PROJECT_LABEL = COMPOSE + "project";
 
   /** {@code source}: a volume's name, or a path of the node. */
   public record Mounted(
@@ -49,7 +50,7 @@ public record NodeContainer(
             .orElse("/")
             .substring(1),
         isTask ? labels.path("com.docker.swarm.service.name").asText() : null,
-        compose.path(COMPOSE + "project").textValue(),
+        compose.path(PROJECT_LABEL).textValue(),
         compose.path(COMPOSE + "service").textValue(),
         compose.path(COMPOSE + "project.working_dir").textValue(),
         listed

@@ -5,7 +5,6 @@ import io.meshd.api.TaskState;
 import io.meshd.api.settings.ComposeLabels;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,14 +26,11 @@ public final class TaskRuns {
   /** Whether a deploy or {@code stack start} asks the node to start the stopped container. */
   public static boolean isAskedToStart(TaskRecord task, ClusterState state) {
     ServiceRecord service = state.services().get(task.serviceId());
-    Map<String, String> labels = service == null ? null : service.spec().labels();
     return service != null
-        && labels != null
         && !ComposeLabels.isStopped(service.spec())
         && task.status().betweenRuns()
         && service.isUpToDate(task)
-        && TaskExits.runId(task.id(), task.status().exits())
-            .equals(labels.get(ComposeLabels.START));
+        && ComposeLabels.starts(service.spec(), TaskExits.runId(task.id(), task.status().exits()));
   }
 
   /**

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
-import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
@@ -227,13 +226,14 @@ public final class ComposePlan implements DeployPlan {
       images.translate(service);
       lifeCycle.apply(service, images.volumes(service));
       node.place(service, images);
-      service.labels().put(ComposeLabels.DIRECTORY, project.directory().toString());
-      labelDependencies(service, ComposeLabels.DEPENDS_ON, _ -> true);
-      labelDependencies(service, ComposeLabels.ONLY_STARTED, StartCondition::onlyStart);
-      labelDependencies(service, ComposeLabels.OPTIONAL, condition -> !condition.required());
+      service.newLabels.directory = project.directory().toString();
+      service.newLabels.dependsOn = dependencyNames(service, _ -> true);
+      service.newLabels.onlyStarted = dependencyNames(service, StartCondition::onlyStart);
+      service.newLabels.optional = dependencyNames(service, condition -> !condition.required());
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
       OwnAddress.apply(service, options.services().isEmpty());
+      service.newLabels.addTo(service.spec);
     }
     ProxyVariables.warn(session.docker(), services.values(), report);
     new TiedReservations(stack, report).check(node.id(), services.values());
@@ -246,17 +246,13 @@ public final class ComposePlan implements DeployPlan {
     root.refuseUnread();
   }
 
-  /** Stores the order, for the commands that do not read the project's files. */
-  private static void labelDependencies(
-      PlannedService service, String label, Predicate<StartCondition> which) {
-    List<String> names =
-        service.dependencies.stream()
-            .filter(one -> which.test(one.condition()))
-            .map(one -> one.target().name)
-            .toList();
-    if (!names.isEmpty()) {
-      service.labels().put(label, String.join(",", names));
-    }
+  /** Labels store the order, for the commands that do not read the project's files. */
+  private static List<String> dependencyNames(
+      PlannedService service, Predicate<StartCondition> which) {
+    return service.dependencies.stream()
+        .filter(one -> which.test(one.condition()))
+        .map(one -> one.target().name)
+        .toList();
   }
 
   private void readDependencies(PlannedService service) {
@@ -415,9 +411,7 @@ public final class ComposePlan implements DeployPlan {
       node.addLabel();
     }
     for (PlannedService service : services.values()) {
-      if (service.kept != null) {
-        service.kept.labelNode(service, stack);
-      }
+      KeptTasks.labelNode(service, stack);
     }
     networks
         .missing()
@@ -519,10 +513,5 @@ public final class ComposePlan implements DeployPlan {
     ExistingStack.servicesOf(stack.api(), stack.name())
         .values()
         .forEach(new PlanText(out)::chosenPorts);
-  }
-
-  /** Whether a plan has made this service. */
-  public static boolean hasMade(Services.ServiceSpec spec) {
-    return spec.labels() != null && spec.labels().containsKey(ComposeLabels.NODE);
   }
 }

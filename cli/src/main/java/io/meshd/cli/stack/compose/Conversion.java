@@ -68,7 +68,7 @@ record Conversion(PlannedService service, ExistingStack stack) {
         });
     service.convertedTask = task.id();
     service.kept =
-        new KeptTask(
+        new ComposeLabels.KeptTask(
             String.valueOf(task.nodeId()),
             hostname.isEmpty() ? HumanText.shortId(container.id()) : "",
             volumes);

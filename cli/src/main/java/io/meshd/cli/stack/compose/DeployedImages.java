@@ -1,9 +1,9 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -15,15 +15,6 @@ import java.util.Optional;
  * @param services those that have one, with the latest choice first
  */
 record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> services) {
-  /** The image as the file names it. Docker's stack client sets this label too. */
-  static final String NAME_LABEL = "com.docker.stack.image";
-
-  /**
-   * Counts the stack's choices for the image's name. After an interrupted or rolled back upgrade,
-   * it tells the services that have the new version from those that still need it.
-   */
-  private static final String CHOICE_LABEL = "meshd.compose.image-choice";
-
   static DeployedImages of(ExistingStack stack, ImageName name) {
     return new DeployedImages(
         stack,
@@ -41,12 +32,11 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
   /** Whether a spec has a version of the named image, and nobody has set another by hand. */
   static boolean runs(JsonNode spec, ImageName name) {
     ImageVersion version = ImageVersion.of(spec);
-    return name.matches(
-        version.isId() ? spec.path("Labels").path(NAME_LABEL).asText() : version.reference());
+    return name.matches(version.isId() ? ComposeLabels.of(spec).imageName : version.reference());
   }
 
   private static long choice(JsonNode service) {
-    return service.at("/Spec/Labels").path(CHOICE_LABEL).asLong();
+    return ComposeLabels.of(service.path("Spec")).imageChoice;
   }
 
   static ImageVersion version(JsonNode service) {
@@ -57,8 +47,8 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
     return services.stream().findFirst().map(DeployedImages::version);
   }
 
-  /** Labels a spec with the number of its version, which is higher than all before if it is new. */
-  void number(ImageVersion version, ObjectNode labels) {
+  /** The number of a version, which is higher than all before if it is new. */
+  long number(ImageVersion version) {
     long choice =
         services.stream()
             .filter(service -> version(service).reference().equals(version.reference()))
@@ -66,12 +56,12 @@ record DeployedImages(ExistingStack stack, ImageName name, List<JsonNode> servic
             .map(DeployedImages::choice)
             .orElse(-1L);
     long highest = services.isEmpty() ? 0 : choice(services.getFirst());
-    labels.put(CHOICE_LABEL, "" + (choice == highest ? highest : highest + 1));
+    return choice == highest ? highest : highest + 1;
   }
 
-  /** A label of the service with the latest choice; empty if it has none. */
-  String label(String key) {
-    return services.isEmpty() ? "" : services.getFirst().at("/Spec/Labels").path(key).asText();
+  /** The tag's ID that the service with the latest choice has recorded; empty if it has none. */
+  String tagId() {
+    return services.isEmpty() ? "" : ComposeLabels.of(services.getFirst().path("Spec")).tagId;
   }
 
   boolean isRunning() {

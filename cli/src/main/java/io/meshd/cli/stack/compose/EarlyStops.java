@@ -54,8 +54,7 @@ final class EarlyStops {
         continue;
       }
       if (!asked.contains(service.name)) {
-        change(
-            service, spec -> spec.withObject("/Labels").put(ComposeLabels.STOPPED_FOR, next.name));
+        change(service, spec -> ComposeLabels.add(spec, labels -> labels.stoppedFor = next.name));
         asked.add(service.name);
       }
       if (!hasStopped(service)) {
@@ -94,18 +93,14 @@ final class EarlyStops {
   private boolean wasDown(PlannedService service) {
     // `stack start` must not start the old version of a stopped service after a migration.
     if (asked.contains(service.name)
-        || isStoppedByUser(service)
-        || service.deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED_FOR)) {
+        || service.oldLabels.stopped
+        || service.oldLabels.stoppedFor != null) {
       return false;
     }
     List<Tasks.Task> tasks = stack.tasks(service.deployed);
     return !tasks.isEmpty()
         && tasks.stream()
             .allMatch(task -> task.status().hasEnded() && task.desires(TaskState.SHUTDOWN));
-  }
-
-  private static boolean isStoppedByUser(PlannedService service) {
-    return service.deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED);
   }
 
   private boolean hasStopped(PlannedService service) {
@@ -151,7 +146,7 @@ final class EarlyStops {
       Map<String, JsonNode> now = ExistingStack.servicesOf(stack.api(), stack.name());
       for (PlannedService service : services) {
         JsonNode deployed = now.get(service.name);
-        if (deployed == null || !deployed.at("/Spec/Labels").has(ComposeLabels.STOPPED_FOR)) {
+        if (deployed == null || ComposeLabels.of(deployed.path("Spec")).stoppedFor == null) {
           continue;
         }
         List<PlannedService> jobs =
@@ -160,7 +155,7 @@ final class EarlyStops {
             && jobs.stream()
                 .allMatch(job -> failed.contains(job.name) ? end(job) : !mayRun(read(job)))) {
           change(service, spec -> spec.withObject("/Labels").remove(ComposeLabels.STOPPED_FOR));
-          if (!isStoppedByUser(service)) {
+          if (!service.oldLabels.stopped) {
             started.add(service.name);
           }
         } else {

@@ -18,8 +18,6 @@ import java.util.stream.Collectors;
  */
 record ExistingData(
     ExistingStack stack, ComposeProject project, List<PlannedService> services, PlanReport report) {
-  private static final String PROJECT = "com.docker.compose.project";
-
   /** Refuses even stopped containers, because a reboot can start them. */
   void refuseContainers(String nodeId) {
     Set<String> sources = sources("volume");
@@ -116,7 +114,7 @@ record ExistingData(
 
   /** The Engine would create an empty one, as after {@code docker volume prune}. */
   private void requireKeptVolumes(PlannedService service, Set<String> existing) {
-    KeptTask kept = service.kept;
+    ComposeLabels.KeptTask kept = service.kept;
     if (kept == null || !kept.nodeId().equals(stack.calledNode())) {
       return;
     }
@@ -154,7 +152,8 @@ record ExistingData(
         .forEach(
             volume ->
                 projects.put(
-                    volume.path("Name").asText(), volume.path("Labels").path(PROJECT).asText()));
+                    volume.path("Name").asText(),
+                    volume.path("Labels").path(NodeContainer.PROJECT_LABEL).asText()));
     for (Setting volume : declared.entries().values()) {
       String name = volume.get("name").text();
       if (volume.get("external").flag(false)

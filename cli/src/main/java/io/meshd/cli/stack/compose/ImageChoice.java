@@ -1,7 +1,6 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Optional;
 
 /**
@@ -13,8 +12,6 @@ import java.util.Optional;
  * must not get newer data unasked. The registry decides only where Compose would pull.
  */
 final class ImageChoice {
-  private static final String TAG_ID_LABEL = "meshd.compose.tag-id";
-
   /** When the registry is asked for a tag. Of several services' policies, the last here counts. */
   enum Policy {
     NEVER,
@@ -98,7 +95,7 @@ final class ImageChoice {
     if (manager.isSame(tagged, kept.reference())) {
       return false;
     }
-    String record = deployed.label(TAG_ID_LABEL);
+    String record = deployed.tagId();
     // Without a record an ID is one itself, if 0.8 would have followed the tag too.
     return record.isEmpty()
         ? !(kept.isId() && (request.built || request.policy == Policy.ALWAYS))
@@ -151,12 +148,9 @@ final class ImageChoice {
     return needsPull && request.pull == Pull.NONE && manager.onProjectNode() && !name.hasDigest();
   }
 
-  /** Labels a service with the tag's ID, or keeps the last one that a deploy has seen. */
-  void record(ObjectNode labels) {
-    String id = tagged.path("Id").asText(deployed.label(TAG_ID_LABEL));
-    if (!id.isEmpty()) {
-      labels.put(TAG_ID_LABEL, id);
-    }
+  /** The tag's ID, or else the last one that a deploy has seen; empty if none has. */
+  String tagId() {
+    return tagged.path("Id").asText(deployed.tagId());
   }
 
   /** Warns if the nodes cannot pull this version, or the user may expect another one. */

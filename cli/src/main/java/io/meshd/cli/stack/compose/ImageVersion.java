@@ -1,7 +1,7 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.settings.ComposeLabels;
 
 /**
  * A version of an image. Nodes pull a tag again for every task, so a spec names the digest, or the
@@ -11,19 +11,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
  * @param local whether it was taken from the node, so that other nodes may be unable to pull it
  */
 record ImageVersion(String reference, boolean local) {
-  private static final String LOCAL_LABEL = "meshd.compose.local-image";
-
   static ImageVersion of(JsonNode spec) {
     return new ImageVersion(
-        spec.at("/TaskTemplate/ContainerSpec/Image").asText(),
-        spec.path("Labels").has(LOCAL_LABEL));
-  }
-
-  void writeTo(ObjectNode spec) {
-    spec.withObject("/TaskTemplate/ContainerSpec").put("Image", reference);
-    if (local) {
-      spec.withObject("/Labels").put(LOCAL_LABEL, "true");
-    }
+        spec.at("/TaskTemplate/ContainerSpec/Image").asText(), ComposeLabels.of(spec).localImage);
   }
 
   boolean isId() {

@@ -66,19 +66,19 @@ final class LifeCycle {
    * @param volumes those of its image; empty if the manager lacks that
    */
   void apply(PlannedService service, Optional<Set<String>> volumes) {
-    service.kept = KeptTask.find(service, stack);
+    service.kept = KeptTasks.find(service, stack);
     if (service.isConverted()) {
       new Conversion(service, stack).inspect();
     }
-    service.labels().put(ComposeLabels.LIFE_CYCLE, "compose");
+    service.newLabels.lifeCycle = true;
     mountImageVolumes(service, volumes);
     if (service.kept != null) {
-      service.kept.applyTo(service);
+      KeptTasks.apply(service.kept, service);
     }
     Setting name = service.file.get("container_name");
     if (service.isPlain()) {
-      service.containerLabels().put(ComposeLabels.PLAIN, "true");
-      name.copyTo(service.containerLabels(), ComposeLabels.CONTAINER_NAME);
+      service.newLabels.plain = true;
+      service.newLabels.containerName = name.text();
       fixHostname(service);
     } else if (name.isSet()) {
       name.warn(
@@ -95,7 +95,7 @@ final class LifeCycle {
         || service.file.get("network_mode").text().equals("host")) {
       return;
     }
-    KeptTask kept = service.kept;
+    ComposeLabels.KeptTask kept = service.kept;
     String derived =
         UUID.nameUUIDFromBytes(service.name.getBytes(StandardCharsets.UTF_8))
             .toString()
@@ -130,12 +130,11 @@ final class LifeCycle {
     boolean unknown =
         volumes.isEmpty() && !old.path("Image").equals(service.container.path("Image"));
 
-    if (service.isPlain()
-        || old.path("Labels").has(ComposeLabels.KEEP_VOLUMES)
-        || unknown
-        || service.deployed.isMissingNode()) {
-      service.containerLabels().put(ComposeLabels.KEEP_VOLUMES, "true");
-    }
+    service.newLabels.keepVolumes =
+        service.isPlain()
+            || service.oldLabels.keepVolumes
+            || unknown
+            || service.deployed.isMissingNode();
   }
 
   /** The targets of the deployed mounts that stand for anonymous volumes. */

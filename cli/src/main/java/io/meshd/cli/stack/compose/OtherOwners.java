@@ -40,11 +40,7 @@ final class OtherOwners {
   void check(PlannedService service) {
     List<JsonNode> neighbours =
         others.stream()
-            .filter(
-                spec ->
-                    spec.path("Labels")
-                        .path(ComposeLabels.NODE)
-                        .equals(service.labels().path(ComposeLabels.NODE)))
+            .filter(spec -> ComposeLabels.of(spec).node.equals(service.newLabels.node))
             .toList();
     checkName(service, neighbours);
     if (!stack.name().equals(UserEnvironment.get().get("COMPOSE_PROJECT_NAME"))) {
@@ -59,14 +55,15 @@ final class OtherOwners {
   }
 
   private void checkName(PlannedService service, List<JsonNode> neighbours) {
-    String name = containerName(service.spec);
+    String name = ComposeLabels.of(service.spec).containerName;
     if (name.isEmpty()) {
       return;
     }
     Setting setting = service.file.get("container_name");
     Set<String> owners = new TreeSet<>();
     neighbours.stream()
-        .filter(spec -> containerName(spec).equals(name) && !service.hasOwnPlacement())
+        .filter(
+            spec -> ComposeLabels.of(spec).containerName.equals(name) && !service.hasOwnPlacement())
         .forEach(spec -> owners.add(spec.path("Name").asText()));
     for (String nodeId :
         stack.nodes().keySet().stream().filter(id -> service.mayRunOn(id, stack)).toList()) {
@@ -90,18 +87,12 @@ final class OtherOwners {
                     .formatted(owner, name)));
   }
 
-  private static String containerName(JsonNode spec) {
-    return spec.at("/TaskTemplate/ContainerSpec/Labels")
-        .path(ComposeLabels.CONTAINER_NAME)
-        .asText();
-  }
-
   /**
    * {@code twin}: has the same name in another stack. It is the same service if it came from this
    * directory, as after a mistyped stack name. Other projects may share data, such as media.
    */
   private void checkTwin(PlannedService service, JsonNode twin) {
-    JsonNode origin = twin.path("Labels").path(ComposeLabels.DIRECTORY);
+    String origin = ComposeLabels.of(twin).directory;
     List<String> known = PlannedService.written(service.deployed.path("Spec")).toList();
     List<String> used = PlannedService.written(twin).toList();
     PlannedService.written(service.spec)
@@ -109,9 +100,9 @@ final class OtherOwners {
         // 0.7 did not record the directory, and 0.8 sometimes recorded its parent.
         .filter(
             source ->
-                origin.isMissingNode()
+                origin == null
                     ? source.startsWith(directory + "/")
-                    : directory.startsWith(BindSources.resolved(origin.asText())))
+                    : directory.startsWith(BindSources.resolved(origin)))
         .forEach(
             source ->
                 service.file.refuse(

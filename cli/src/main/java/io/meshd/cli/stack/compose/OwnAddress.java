@@ -1,7 +1,6 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceSetting;
 
@@ -20,14 +19,14 @@ final class OwnAddress {
    */
   static void apply(PlannedService service, boolean wholeProject) {
     JsonNode old = service.deployed.path("Spec");
-    boolean had = isUsedBy(old);
+    boolean had = service.oldLabels.ownAddress;
     boolean gets =
         service.isPlain()
             && !service.file.get("networks").entries().isEmpty()
             && !asksForVirtualIp(service)
             && (had || wholeProject || old.isMissingNode());
     if (gets) {
-      service.containerLabels().put(ComposeLabels.OWN_ADDRESS, "true");
+      service.newLabels.ownAddress = true;
       service.spec.withObject("/EndpointSpec").put("Mode", "dnsrr").put("IngressDNSRR", true);
     }
     if (gets == had || old.isMissingNode() || service.isJob() || !service.task.has("Networks")) {
@@ -43,10 +42,6 @@ final class OwnAddress {
       service.file.warn(
           "its name gets another address: afterwards restart the clients that resolve it only once, as nginx does");
     }
-  }
-
-  private static boolean isUsedBy(JsonNode spec) {
-    return spec.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.OWN_ADDRESS);
   }
 
   private static boolean asksForVirtualIp(PlannedService service) {

@@ -2,6 +2,7 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.api.settings.ServiceLabels;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ record PlanText(PrintStream out) {
   }
 
   void conversion(PlannedService service) {
-    KeptTask kept = service.kept;
+    ComposeLabels.KeptTask kept = service.kept;
     if (kept != null && service.convertedTask != null) {
       out.println(
           "Service %s restarts for its conversion, and keeps its node, hostname and image%s"

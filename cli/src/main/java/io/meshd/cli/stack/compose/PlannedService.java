@@ -34,6 +34,13 @@ final class PlannedService {
   final ObjectNode spec = Json.MAPPER.createObjectNode();
   final ObjectNode task = spec.putObject("TaskTemplate");
   final ObjectNode container = task.putObject("ContainerSpec");
+
+  /** The Compose labels of {@link #deployed}. */
+  final ComposeLabels.Values oldLabels;
+
+  /** The Compose labels that the spec gets after the last step. */
+  final ComposeLabels.Values newLabels = ComposeLabels.of(MissingNode.getInstance());
+
   final List<Dependency> dependencies = new ArrayList<>();
 
   /** What it uses of one node, such as "volume shop_data". */
@@ -51,7 +58,7 @@ final class PlannedService {
   final Set<String> imageVolumes = new TreeSet<>();
 
   /** What it keeps of the task that ran when it was converted; null if there was none. */
-  @Nullable KeptTask kept;
+  ComposeLabels.@Nullable KeptTask kept;
 
   /** The ID of that task, if this deploy converts it. */
   @Nullable String convertedTask;
@@ -70,6 +77,7 @@ final class PlannedService {
     this.file = file;
     this.name = name(stack.name(), key);
     this.deployed = stack.services().getOrDefault(name, MissingNode.getInstance());
+    this.oldLabels = ComposeLabels.of(deployed.path("Spec"));
     spec.put("Name", name);
     file.get("deploy").get("labels").copyTo(spec, "Labels");
     file.get("labels").copyTo(container, "Labels");
@@ -124,7 +132,7 @@ final class PlannedService {
 
   /** Whether this deploy gives Compose's life cycle to a service that had Swarm's. */
   boolean isConverted() {
-    return !deployed.isMissingNode() && !deployed.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE);
+    return !deployed.isMissingNode() && !oldLabels.lifeCycle;
   }
 
   boolean hasDisposableData() {
@@ -150,10 +158,6 @@ final class PlannedService {
   boolean startsFirst() {
     return Stream.of("/UpdateConfig/Order", "/RollbackConfig/Order")
         .anyMatch(field -> spec.at(field).asText().equals("start-first"));
-  }
-
-  ObjectNode containerLabels() {
-    return container.withObject("/Labels");
   }
 
   /** The volumes and paths that it uses of one node, for messages. */

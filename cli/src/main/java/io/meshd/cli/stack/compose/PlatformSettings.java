@@ -13,12 +13,6 @@ import java.util.Optional;
  * the registry's platforms. Platforms are written as {@code linux/amd64}.
  */
 final class PlatformSettings {
-  /** The registry's platforms for the spec's image, separated by commas; empty if unknown. */
-  private static final String PLATFORMS_LABEL = "meshd.compose.image-platforms";
-
-  /** Marks a service whose image is for another platform than its node's. */
-  private static final String EMULATED_LABEL = "meshd.compose.emulated";
-
   /** The names of architectures in images, by the kernel's. */
   private static final Map<String, String> ARCHITECTURES =
       Map.of("x86_64", "amd64", "aarch64", "arm64");
@@ -37,7 +31,7 @@ final class PlatformSettings {
     Setting platform = service.file.get("platform");
     List<String> listed = ofRegistry(version, choice);
     if (!listed.isEmpty() || platform.isSet()) {
-      service.labels().put(PLATFORMS_LABEL, String.join(",", listed));
+      service.newLabels.platforms = listed;
     }
     List<String> allowed = listed;
     if (platform.isSet()) {
@@ -55,7 +49,7 @@ final class PlatformSettings {
       allowed = listed.containsAll(own) ? listed : own;
     } else if (listed.isEmpty() && version.hasDigest()) {
       withVersion(version, choice)
-          .filter(spec -> !spec.path("Labels").has(PLATFORMS_LABEL))
+          .filter(spec -> ComposeLabels.of(spec).platforms == null)
           .map(spec -> spec.at("/TaskTemplate/Placement/Platforms"))
           .filter(old -> !old.isEmpty())
           .ifPresent(old -> service.task.withObject("/Placement").set("Platforms", old));
@@ -74,9 +68,8 @@ final class PlatformSettings {
   /** The label saves a request at each deploy, which registries count as a pull. */
   private List<String> ofRegistry(ImageVersion version, ImageChoice choice) {
     return withVersion(version, choice)
-        .map(spec -> spec.path("Labels").path(PLATFORMS_LABEL).asText())
-        .filter(label -> label.matches("[^/,]*/[^/,]*(,[^/,]*/[^/,]*)*"))
-        .map(label -> List.of(label.split(",", -1)))
+        .map(spec -> ComposeLabels.of(spec).platforms)
+        .filter(listed -> !listed.isEmpty())
         .or(
             () ->
                 version.hasDigest() && choice.mayAskRegistry()
@@ -115,7 +108,7 @@ final class PlatformSettings {
     }
     if (candidates.size() == 1 && hasForeignImage(service)) {
       service.task.withObject("/Placement").remove("Platforms");
-      service.labels().put(EMULATED_LABEL, "true");
+      service.newLabels.emulated = true;
       return;
     }
     String wanted = String.join(", ", platforms(service).findValuesAsText("Architecture"));
@@ -133,7 +126,7 @@ final class PlatformSettings {
   private boolean hasForeignImage(PlannedService service) {
     String image = ImageVersion.of(service.spec).reference();
     if (!manager.onProjectNode()) {
-      return service.deployed.at("/Spec/Labels").has(EMULATED_LABEL)
+      return service.oldLabels.emulated
           && DeployedImages.version(service.deployed).reference().equals(image);
     }
     JsonNode copy = manager.inspect(image);

@@ -175,12 +175,11 @@ final class ProjectImages {
         keepsVersions && !service.deployed.isMissingNode()
             ? runningVersion(service)
             : choice.versionOrTag();
-    version.writeTo(service.spec);
-    service
-        .labels()
-        .put(DeployedImages.NAME_LABEL, image.isSet() ? image.text() : name(service).text());
-    choice.deployed().number(version, service.labels());
-    choice.record(service.labels());
+    service.container.put("Image", version.reference());
+    service.newLabels.localImage = version.local();
+    service.newLabels.imageName = image.isSet() ? image.text() : name(service).text();
+    service.newLabels.imageChoice = choice.deployed().number(version);
+    service.newLabels.tagId = choice.tagId();
     platforms.translate(service, version, choice);
     // Other tasks try another node after a rejection.
     if (version.local()

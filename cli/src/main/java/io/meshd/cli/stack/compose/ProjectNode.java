@@ -49,7 +49,7 @@ final class ProjectNode {
     }
     Stream<String> recorded =
         stack.services().values().stream()
-            .map(one -> one.at("/Spec/Labels").path(ComposeLabels.NODE).asText())
+            .map(one -> ComposeLabels.of(one.path("Spec")).node)
             .filter(node -> !node.isEmpty());
     this.id = Stream.concat(labeled.stream(), recorded).findFirst().orElse(stack.calledNode());
     Nodes.Node node = stack.nodes().get(id);
@@ -83,7 +83,7 @@ final class ProjectNode {
 
   /** Whether the last deploy has tied the service to the project's node. */
   static boolean wasTied(JsonNode deployed) {
-    return wasTied(deployed, deployed.at("/Spec/Labels").path(ComposeLabels.NODE).asText());
+    return wasTied(deployed, ComposeLabels.of(deployed.path("Spec")).node);
   }
 
   private static boolean wasTied(JsonNode deployed, String nodeId) {
@@ -94,13 +94,13 @@ final class ProjectNode {
   }
 
   void place(PlannedService service, ProjectImages images) {
-    service.labels().put(ComposeLabels.NODE, id);
-    KeptTask kept = service.kept;
+    service.newLabels.node = id;
+    ComposeLabels.KeptTask kept = service.kept;
     if (service.hasOwnPlacement()) {
       keepOwnPlacement(service);
     } else if (kept != null
         && !kept.nodeId().equals(id)
-        && (kept.holdsData(service)
+        && (KeptTasks.holdsData(kept, service)
             || service.convertedTask != null
             || (service.isPlain()
                 && service.localNeeds.isEmpty()
@@ -126,7 +126,7 @@ final class ProjectNode {
     // Later the scheduler keeps it with its volumes, of which it knows nothing yet.
     if (service.kept != null
         && (service.convertedTask != null
-            || (service.deployed.isMissingNode() && service.kept.holdsData(service)))) {
+            || (service.deployed.isMissingNode() && KeptTasks.holdsData(service.kept, service)))) {
       service
           .task
           .withArray("/Placement/Constraints")
@@ -263,7 +263,7 @@ final class ProjectNode {
     // The spec names neither the nodes of bind mounts nor the volumes that a node has added.
     if (PlannedService.written(old, "bind").findAny().isPresent()
         || (!service.imageVolumes.isEmpty()
-            && old.at("/TaskTemplate/ContainerSpec/Labels").has(ComposeLabels.KEEP_VOLUMES)
+            && service.oldLabels.keepVolumes
             && !images.volumes(old).map(Set::isEmpty).orElse(false))) {
       stack.tasks(service.deployed).stream()
           .filter(task -> task.is(TaskState.RUNNING))
@@ -281,7 +281,7 @@ final class ProjectNode {
   void addLabel() {
     Nodes.Node node = stack.nodes().get(id);
     if (node != null && !ExistingStack.labels(node).containsKey(label)) {
-      stack.labelNode(id, label, "data");
+      stack.labelNode(id, label, ComposeLabels.PROJECT_VALUE);
     }
   }
 }

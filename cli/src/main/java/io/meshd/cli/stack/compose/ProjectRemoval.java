@@ -48,7 +48,7 @@ public final class ProjectRemoval {
 
   /** Whether the stack is a project, or what an interrupted removal has left of one. */
   public boolean isProject() {
-    return specs.values().stream().anyMatch(ComposePlan::hasMade)
+    return specs.values().stream().anyMatch(spec -> ComposeLabels.node(spec) != null)
         || ExistingStack.tasksOf(api, stack).stream()
             .anyMatch(task -> ComposeLabels.isUsedBy(task.spec()));
   }

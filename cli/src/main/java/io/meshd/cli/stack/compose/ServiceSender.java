@@ -135,11 +135,10 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     boolean restart =
         (stopped.isEmpty() && tasks.stream().noneMatch(ExistingStack::isLive))
             || restartsWithDependency(service);
-    stopped
-        .or(() -> Optional.ofNullable(now.at("/Spec/Labels").path(ComposeLabels.START).textValue()))
-        .ifPresent(run -> spec.withObject("/Labels").put(ComposeLabels.START, run));
+    String run = stopped.orElse(ComposeLabels.of(now.path("Spec")).start);
+    ComposeLabels.add(spec, labels -> labels.start = run);
     if (restart || (!service.isConverted() && differs(service, now))) {
-      spec.withObject("/TaskTemplate/ContainerSpec/Labels").put(ComposeLabels.KEEP_VOLUMES, "true");
+      ComposeLabels.add(spec, labels -> labels.keepVolumes = true);
     }
     spec.withObject("/TaskTemplate")
         .put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
@@ -165,7 +164,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
 
   private void convert(PlannedService service, JsonNode now) {
     service.task.put("ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong());
-    if (!now.at("/Spec/Labels").has(ComposeLabels.LIFE_CYCLE)) {
+    if (!ComposeLabels.of(now.path("Spec")).lifeCycle) {
       List<String> tasks =
           stack.liveTasks(now).stream()
               .filter(task -> task.nodeId() != null)

@@ -45,9 +45,7 @@ final class AwaitedJobs {
               .filter(request -> isJob(job) && awaited(request).contains(job))
               .map(ClientRequest::name)
               .toList();
-      if (!waiting.isEmpty()) {
-        job.body().withObject("/Labels").put(ComposeLabels.AWAITED, String.join(",", waiting));
-      }
+      ComposeLabels.add(job.body(), labels -> labels.awaited = waiting);
     }
     requests.stream()
         .filter(request -> awaited(request).stream().anyMatch(AwaitedJobs::isJob))

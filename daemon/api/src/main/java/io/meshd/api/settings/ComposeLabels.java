@@ -1,5 +1,7 @@
 package io.meshd.api.settings;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import java.util.ArrayDeque;
@@ -10,11 +12,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The labels that {@code stack deploy --compose} sets. They are stored, so none may change. */
+/**
+ * The keys and formats of the labels that {@code stack deploy --compose} sets. They are stored, so
+ * none may change. meshctl reads and writes them as {@link Values}.
+ */
 public final class ComposeLabels {
   /**
    * On every service of a project: the ID of the project's node. On a network, it lets that node's
@@ -24,6 +32,8 @@ public final class ComposeLabels {
 
   /** With a stack's name: on the project's node. */
   public static final String PROJECT = "meshd.compose.project.";
+
+  public static final String PROJECT_VALUE = "data";
 
   /** On a service with Compose's life cycle. Those that 0.7 deployed lack it, and have Swarm's. */
   public static final String LIFE_CYCLE = "meshd.compose.life-cycle";
@@ -86,11 +96,181 @@ public final class ComposeLabels {
    */
   public static final String CONVERTED = "meshd.compose.converted.";
 
+  /** On a converted service: the node's ID, a comma, and the value of {@link #CONVERTED}. */
+  private static final String KEPT_TASK = "meshd.compose.kept-task";
+
+  /** The image as the file names it. Docker's stack client sets this label too. */
+  private static final String IMAGE_NAME = "com.docker.stack.image";
+
+  /**
+   * Counts the stack's choices for the image's name. After an interrupted or rolled back upgrade,
+   * it tells the services that have the new version from those that still need it.
+   */
+  private static final String IMAGE_CHOICE = "meshd.compose.image-choice";
+
+  /** The registry's platforms for the spec's image, separated by commas; empty if unknown. */
+  private static final String PLATFORMS = "meshd.compose.image-platforms";
+
+  /** Marks a service whose image is for another platform than its node's. */
+  private static final String EMULATED = "meshd.compose.emulated";
+
+  private static final String LOCAL_IMAGE = "meshd.compose.local-image";
+  private static final String TAG_ID = "meshd.compose.tag-id";
+
+  /** The node sets this on a container with {@link #CONTAINER_NAME}: the ID of its image. */
+  public static final String IMAGE_ID = "meshd.compose.image-id";
+
   /** The labels that are part of no release: they say how a service is stopped, started or sent. */
   public static final List<String> OUTSIDE_RELEASES =
       List.of(STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED);
 
   private ComposeLabels() {}
+
+  /** The labels of a service and of its containers. An absent label is null, false or empty. */
+  public static final class Values {
+    public boolean localImage;
+    public String imageName;
+    public long imageChoice;
+    public String tagId;
+    public @Nullable List<String> platforms;
+    public boolean lifeCycle;
+    public @Nullable KeptTask keptTask;
+    public String node;
+    public @Nullable String directory;
+    public List<String> dependsOn;
+    public List<String> onlyStarted;
+    public List<String> optional;
+    public boolean emulated;
+    public List<String> awaited;
+    public boolean stopped;
+    public @Nullable String stoppedFor;
+    public @Nullable String start;
+    public boolean keepVolumes;
+    public boolean plain;
+    public String containerName;
+    public boolean ownAddress;
+
+    private Values(JsonNode spec) {
+      JsonNode labels = spec.path("Labels");
+      localImage = labels.has(LOCAL_IMAGE);
+      imageName = labels.path(IMAGE_NAME).asText();
+      imageChoice = labels.path(IMAGE_CHOICE).asLong();
+      tagId = labels.path(TAG_ID).asText();
+      String listed = labels.path(PLATFORMS).textValue();
+      platforms =
+          listed == null
+              ? null
+              : split(listed.matches("[^/,]*/[^/,]*(,[^/,]*/[^/,]*)*") ? listed : null);
+      lifeCycle = labels.has(LIFE_CYCLE);
+      String[] kept = labels.path(KEPT_TASK).asText().split(",", 2);
+      keptTask = kept.length < 2 ? null : KeptTask.parse(kept[0], kept[1]);
+      node = labels.path(NODE).asText();
+      directory = labels.path(DIRECTORY).textValue();
+      dependsOn = split(labels.path(DEPENDS_ON).textValue());
+      onlyStarted = split(labels.path(ONLY_STARTED).textValue());
+      optional = split(labels.path(OPTIONAL).textValue());
+      emulated = labels.has(EMULATED);
+      awaited = split(labels.path(AWAITED).textValue());
+      stopped = labels.has(STOPPED);
+      stoppedFor = labels.path(STOPPED_FOR).textValue();
+      start = labels.path(START).textValue();
+      JsonNode container = spec.at("/TaskTemplate/ContainerSpec/Labels");
+      keepVolumes = container.has(KEEP_VOLUMES);
+      plain = container.has(PLAIN);
+      containerName = container.path(CONTAINER_NAME).asText();
+      ownAddress = container.has(OWN_ADDRESS);
+    }
+
+    /** Writes the labels that are present, and leaves the spec's others as they are. */
+    public void addTo(JsonNode spec) {
+      BiConsumer<String, Object> label = writer(spec, "/Labels");
+      label.accept(LOCAL_IMAGE, localImage);
+      label.accept(IMAGE_NAME, imageName);
+      label.accept(IMAGE_CHOICE, imageName.isEmpty() ? "" : "" + imageChoice);
+      label.accept(TAG_ID, tagId);
+      if (platforms != null) {
+        spec.withObject("/Labels").put(PLATFORMS, String.join(",", platforms));
+      }
+      label.accept(LIFE_CYCLE, lifeCycle ? "compose" : "");
+      label.accept(KEPT_TASK, keptTask == null ? "" : keptTask.nodeId + "," + keptTask.text());
+      label.accept(NODE, node);
+      label.accept(DIRECTORY, Objects.toString(directory, ""));
+      label.accept(DEPENDS_ON, String.join(",", dependsOn));
+      label.accept(ONLY_STARTED, String.join(",", onlyStarted));
+      label.accept(OPTIONAL, String.join(",", optional));
+      label.accept(EMULATED, emulated);
+      label.accept(AWAITED, String.join(",", awaited));
+      label.accept(STOPPED, stopped);
+      label.accept(STOPPED_FOR, Objects.toString(stoppedFor, ""));
+      label.accept(START, Objects.toString(start, ""));
+      label = writer(spec, "/TaskTemplate/ContainerSpec/Labels");
+      label.accept(KEEP_VOLUMES, keepVolumes);
+      label.accept(PLAIN, plain);
+      label.accept(CONTAINER_NAME, containerName);
+      label.accept(OWN_ADDRESS, ownAddress);
+    }
+
+    private static BiConsumer<String, Object> writer(JsonNode spec, String place) {
+      return (key, value) -> {
+        if (!value.equals(false) && !value.equals("")) {
+          spec.withObject(place).put(key, value.toString());
+        }
+      };
+    }
+  }
+
+  /**
+   * What a converted service keeps of its last task with Swarm's life cycle.
+   *
+   * @param hostname empty if the container did not have its ID as its hostname
+   * @param volumes the names of its anonymous volumes, by target
+   */
+  public record KeptTask(String nodeId, String hostname, Map<String, String> volumes) {
+    /** {@code text}: the value of {@link #CONVERTED}. */
+    public static KeptTask parse(String nodeId, String text) {
+      List<String> parts = split(text);
+      Map<String, String> volumes = new TreeMap<>();
+      for (String part : parts.subList(1, parts.size())) {
+        int equals = part.lastIndexOf('=');
+        if (equals > 0) {
+          volumes.put(
+              part.substring(0, equals).replace("%2C", ",").replace("%25", "%"),
+              part.substring(equals + 1));
+        }
+      }
+      return new KeptTask(nodeId, parts.getFirst(), volumes);
+    }
+
+    public String text() {
+      StringBuilder text = new StringBuilder(hostname);
+      volumes.forEach(
+          (target, name) ->
+              text.append("," + target.replace("%", "%25").replace(",", "%2C") + "=" + name));
+      return text.toString();
+    }
+  }
+
+  /** The labels in the JSON of a service's spec. A missing node has none. */
+  public static Values of(JsonNode spec) {
+    return new Values(spec);
+  }
+
+  /** Adds the labels that {@code setter} sets to the JSON of a service's spec. */
+  public static void add(JsonNode spec, Consumer<Values> setter) {
+    Values added = of(MissingNode.getInstance());
+    setter.accept(added);
+    added.addTo(spec);
+  }
+
+  /** The value of {@link #NODE}; null unless the service belongs to a project. */
+  public static @Nullable String node(Services.ServiceSpec spec) {
+    return ofService(spec, NODE);
+  }
+
+  /** Whether {@link #START} names this run. */
+  public static boolean starts(Services.ServiceSpec spec, String runId) {
+    return runId.equals(ofService(spec, START));
+  }
 
   /** Whether the service belongs to a project, but has Swarm's life cycle. */
   public static boolean needsConversion(Services.ServiceSpec spec) {
@@ -117,7 +297,7 @@ public final class ComposeLabels {
 
   /** The value of {@link #STOPPED_FOR}. */
   public static @Nullable String stoppedFor(Services.ServiceSpec spec) {
-    return spec.labels() == null ? null : spec.labels().get(STOPPED_FOR);
+    return ofService(spec, STOPPED_FOR);
   }
 
   /** Whether the spec has the label {@link #STOPPED}. */
@@ -151,7 +331,7 @@ public final class ComposeLabels {
 
   /** The command that starts a service with the label {@link #STOPPED}. */
   public static String howToStart(Services.ServiceSpec spec) {
-    String stack = spec.labels() == null ? null : spec.labels().get(SpecOutline.STACK_LABEL);
+    String stack = ofService(spec, SpecOutline.STACK_LABEL);
     return stack == null
         ? "`meshctl service update --label-rm %s %s`".formatted(STOPPED, spec.name())
         : "`meshctl stack start %s %s`".formatted(stack, spec.name());
@@ -159,7 +339,14 @@ public final class ComposeLabels {
 
   /** The services that a label such as {@link #DEPENDS_ON} names. */
   public static List<String> names(Services.ServiceSpec spec, String key) {
-    String value = spec.labels() == null ? null : spec.labels().get(key);
+    return split(ofService(spec, key));
+  }
+
+  private static @Nullable String ofService(Services.ServiceSpec spec, String key) {
+    return spec.labels() == null ? null : spec.labels().get(key);
+  }
+
+  private static List<String> split(@Nullable String value) {
     return value == null ? List.of() : List.of(value.split(",", -1));
   }
 

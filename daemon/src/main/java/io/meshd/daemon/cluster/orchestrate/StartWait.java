@@ -16,7 +16,6 @@ import io.meshd.daemon.state.view.StartOrder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,10 +73,7 @@ final class StartWait {
   /** Whether meshctl has sent the spec from a stack file, and so after those that it waits for. */
   private boolean wasSentInOrder() {
     DeployMark deploy = service.deploy();
-    Map<String, String> labels = service.spec().labels();
-    return deploy != null
-        && deploy.current()
-        && (labels == null || !labels.containsKey(ComposeLabels.NODE));
+    return deploy != null && deploy.current() && ComposeLabels.node(service.spec()) == null;
   }
 
   private boolean awaitsUpdate(TaskRecord task) {

@@ -16,7 +16,6 @@ import io.meshd.daemon.state.volume.NodePins;
 import io.meshd.daemon.state.volume.SlotSource;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 
 /** Refuses a move whose nodes cannot take part, and words the advice of all refusals. */
 record MoveChecks(MovedSlot slot, NodeRecord target) {
@@ -82,8 +81,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   /** A sentence for each line of the user's file that the move makes outdated. */
   List<String> rewrittenConstraints() {
     List<String> after = Constraint.of(afterMove().spec().taskTemplate());
-    Map<String, String> labels = slot.service().spec().labels();
-    String project = labels == null ? null : labels.get(ComposeLabels.NODE);
+    String project = ComposeLabels.node(slot.service().spec());
     return Constraint.of(slot.service().spec().taskTemplate()).stream()
         .filter(before -> !after.contains(before))
         .filter(before -> project == null || !before.equals(ComposeLabels.tieTo(project)))
@@ -96,8 +94,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
 
   /** The node with the slot's data, if both nodes can copy. */
   NodeRecord source() {
-    Map<String, String> labels = slot.service().spec().labels();
-    if (labels != null && labels.containsKey(ComposeLabels.NODE)) {
+    if (ComposeLabels.node(slot.service().spec()) != null) {
       throw refusal("it belongs to a Compose project, whose services stay on the project's node");
     }
     if (slot.homeId().isEmpty()) {

@@ -34,8 +34,7 @@ final class ComposeCheck {
    */
   static void requireProject(Services.ServiceSpec spec, Services.ServiceSpec old) {
     Map<String, String> before = Objects.requireNonNullElse(old.labels(), Map.of());
-    if (before.containsKey(ComposeLabels.NODE)
-        && (spec.labels() == null || !spec.labels().containsKey(ComposeLabels.NODE))) {
+    if (ComposeLabels.node(old) != null && ComposeLabels.node(spec) == null) {
       throw ClusterAccess.refused(
           Outcome.Reason.INVALID_ARGUMENT,
           "service %s belongs to a Compose project, and would lose its node, settings and data by an update without the label %s, such as that of `docker stack deploy`: run `meshctl stack deploy --compose %s` in the project's directory, which also restores any services that --prune has removed"

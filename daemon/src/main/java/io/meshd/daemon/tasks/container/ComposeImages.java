@@ -3,7 +3,6 @@ package io.meshd.daemon.tasks.container;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Containers;
 import io.meshd.api.settings.ComposeLabels;
-import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.util.ArrayList;
@@ -26,7 +25,7 @@ final class ComposeImages {
   static DesiredContainer complete(DesiredTask task, DesiredContainer container, JsonNode image) {
     Map<String, String> labels = new LinkedHashMap<>(container.labels());
     if (ComposeLabels.containerName(container.spec()) != null) {
-      labels.put(TaskContainers.IMAGE_LABEL, image.path("Id").asText());
+      labels.put(ComposeLabels.IMAGE_ID, image.path("Id").asText());
     }
     return new DesiredContainer(
             container.spec(), labels, container.networks(), container.nodeLocalNetworks())

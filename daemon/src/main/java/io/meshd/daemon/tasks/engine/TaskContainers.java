@@ -13,9 +13,6 @@ import java.util.stream.Stream;
  * task's container ({@code docker commit}) has them, and so has each container of that image.
  */
 public final class TaskContainers {
-  /** On a container with {@link ComposeLabels#CONTAINER_NAME}: the ID of its image. */
-  public static final String IMAGE_LABEL = "meshd.compose.image-id";
-
   private static final String TASK_ID = "com.docker.swarm.task.id";
 
   private TaskContainers() {}
@@ -41,7 +38,7 @@ public final class TaskContainers {
   /** False for a container of a committed image, whose ID no label inside it can have. */
   public static boolean hasLabeledImage(JsonNode container) {
     return labels(container)
-        .path(IMAGE_LABEL)
+        .path(ComposeLabels.IMAGE_ID)
         .asText()
         .equals(container.path(isListed(container) ? "ImageID" : "Image").asText("none"));
   }

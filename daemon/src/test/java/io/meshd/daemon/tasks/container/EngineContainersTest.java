@@ -16,7 +16,6 @@ import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.tasks.engine.Engine;
-import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
@@ -84,7 +83,7 @@ class EngineContainersTest {
             "t1",
             ComposeLabels.CONTAINER_NAME,
             "db",
-            TaskContainers.IMAGE_LABEL,
+            ComposeLabels.IMAGE_ID,
             "sha256:1"));
   }
 
