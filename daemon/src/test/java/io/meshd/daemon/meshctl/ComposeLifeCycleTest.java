@@ -345,6 +345,17 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
     assertEquals(before, spec("s_db"));
   }
 
+  /** The conversion of a plain service is not recorded as a deploy, so this one has replicas. */
+  @Test
+  void stackRollbackRefusesToUndoAConversionThatKeepsVolumes() {
+    givenOldProject("db: {scale: 2}");
+    meshctl("service scale s_db=0");
+    compose("db: {scale: 2}", "--convert").orFail();
+    assertTrue(keepsVolumes("s_db"));
+
+    assertUpdatesNothing(() -> run("stack rollback s").assertFails("would start without the data"));
+  }
+
   @Test
   void conversionDoesNotReplaceTheTasksOfAReplicatedService() {
     givenOldProject("web: {scale: 2}");

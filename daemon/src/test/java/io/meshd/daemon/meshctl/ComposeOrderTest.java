@@ -93,6 +93,38 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
+  void failedMigrationStartsNothingWhileASecondJobRuns() {
+    String project =
+        """
+        migrate: {command: [%s], restart: 'no'}
+        seed: {command: [%s]}
+        app: {command: [%s], depends_on: {migrate: %4$s, seed: %4$s}}
+        """;
+    String completed = "{condition: service_completed_successfully}";
+    compose(project.formatted("run=1s", "run=1s", "v1", completed)).orFail();
+
+    compose(project.formatted("run=3s, exit=1", "run=200s", "v2", completed), "--timeout 40s")
+        .assertFails("s_migrate", "stay stopped");
+
+    pass(10);
+    assertEquals(1, running("s_seed").size());
+    assertRunning("");
+  }
+
+  /** No count of completions can cancel its further attempts. */
+  @Test
+  void failedGlobalJobThatIsRetriedLeavesTheServicesStopped() {
+    String job = "command: [%s], restart: on-failure, deploy: {mode: global-job}";
+    compose(project(job.formatted("run=1s"), "v1")).orFail();
+
+    compose(project(job.formatted("run=3s, exit=1"), "v2"))
+        .assertFails("s_migrate", "stay stopped", "s_app, s_proxy");
+
+    pass(60);
+    assertEquals(List.of(), running("s_app"));
+  }
+
+  @Test
   void interruptedDeployLeavesThemStoppedUntilTheNextOne() {
     givenFirstVersion();
     String next = project("command: [run=100s]", "v2");

@@ -36,6 +36,11 @@ class MoveRulesTest extends MeshctlOnSimulation {
   private volatile String loss = "";
   private volatile boolean discarded;
 
+  /** A container outside the cluster that uses the volume on host2; empty for none. */
+  private volatile String users = "";
+
+  private volatile String usersAfterCopy = "";
+
   /** The responses of host3 to the check before a move. The last one stays. */
   private final Deque<String> readiness = new ConcurrentLinkedDeque<>(List.of("{'spareBytes':9}"));
 
@@ -44,6 +49,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
   protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
     String response;
     if (path.contains("/volumes/receive?")) {
+      users = usersAfterCopy;
       response = lastReport + "\n";
     } else if (path.contains("/volumes/check?")) {
       response = "{'usedBytes':9}";
@@ -58,8 +64,10 @@ class MoveRulesTest extends MeshctlOnSimulation {
       response = "[]";
     } else if (path.contains("/volumes?")) {
       response =
-          "[{\"name\":\"rows\",\"exists\":%b,\"copyable\":true,\"users\":[]}]"
-              .formatted(everyNodeHasVolume || (sourceHasVolume && node.id().equals("n2")));
+          "[{\"name\":\"rows\",\"exists\":%b,\"copyable\":true,\"users\":[%s]}]"
+              .formatted(
+                  everyNodeHasVolume || (sourceHasVolume && node.id().equals("n2")),
+                  users.isEmpty() || !node.id().equals("n2") ? "" : "\"" + users + "\"");
     } else {
       return super.fromNode(node, path, limit);
     }
@@ -151,6 +159,33 @@ class MoveRulesTest extends MeshctlOnSimulation {
     loseNode(2);
     assertTrue(run("service move -d --cancel db").err().contains("host2 cannot confirm"));
     assertFalse(discarded);
+  }
+
+  @Test
+  void cancelKeepsTheCopyIfTheOriginalIsGone() {
+    givenUnfinishedMove();
+    sourceHasVolume = false;
+
+    assertTrue(run("service move -d --cancel db").err().contains("host2 cannot confirm"));
+
+    assertFalse(discarded);
+  }
+
+  @Test
+  void refusesAVolumeThatAnotherContainerUses() {
+    givenOnHost2("db", ROWS);
+    users = "psql";
+    assertRefused("db host3", "container psql uses volume rows on host2");
+  }
+
+  @Test
+  void containerThatStartsDuringTheCopyCancelsTheMove() {
+    givenOnHost2("db", ROWS);
+    usersAfterCopy = "psql";
+
+    run("service move db host3").assertFails("container psql uses", "db.1 stays on host2");
+
+    assertEquals("0/1/0", spread("db"));
   }
 
   @Test

@@ -120,6 +120,17 @@ class RegistryAuthTest {
     assertEquals(own, login(address).isFor(image));
   }
 
+  @Test
+  void lastOfTwoAddressesCountsAsInTheEngine() {
+    String json = "{\"serveraddress\": \"a.test\", \"ServerAddress\": \"b.test\"}";
+    RegistryAuth login =
+        new RegistryAuth(
+            Base64.getUrlEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8)));
+
+    assertFalse(login.isFor("a.test/web"));
+    assertTrue(login.isFor("b.test/web"));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"a.test:5000/web", "sha256:ab"})
   void loginWithoutAnAddressBelongsToItsFirstImage(String image) {
