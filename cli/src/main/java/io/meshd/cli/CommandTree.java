@@ -1,5 +1,6 @@
 package io.meshd.cli;
 
+import io.meshd.api.Paths;
 import io.meshd.api.Spelling;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.container.ContainerExec;
@@ -12,6 +13,7 @@ import io.meshd.cli.endpoint.EndpointList;
 import io.meshd.cli.gossip.GossipKeys;
 import io.meshd.cli.gossip.GossipMembers;
 import io.meshd.cli.gossip.GossipShow;
+import io.meshd.cli.http.SshTunnel;
 import io.meshd.cli.monitor.MonitorShow;
 import io.meshd.cli.network.NetworkConnect;
 import io.meshd.cli.network.NetworkCreate;
@@ -207,8 +209,11 @@ final class CommandTree {
     return switch (path) {
       case "logs" -> "\n\nDid you mean 'meshctl service logs'?";
       case "inspect", "stack config", "volume create", "volume inspect", "volume prune" ->
-          "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
-              .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
+          host.startsWith(SshTunnel.SCHEME)
+              ? "\n\nUse the docker client on that node for this command: DOCKER_HOST=unix://%s docker %s"
+                  .formatted(Paths.SOCKET, path)
+              : "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
+                  .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
       default -> nearest(path).map("\n\nDid you mean 'meshctl %s'?"::formatted).orElse("");
     };
   }

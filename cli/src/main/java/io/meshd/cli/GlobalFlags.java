@@ -11,7 +11,8 @@ final class GlobalFlags {
   @Option(
       names = {"-H", "--host"},
       paramLabel = "string",
-      description = "Daemon socket to connect to (unix:///path, or tcp://host:port with TLS)")
+      description =
+          "Daemon socket to connect to (unix:///path, ssh://user@host, or tcp://host:port with TLS)")
   @Nullable String host;
 
   @Option(

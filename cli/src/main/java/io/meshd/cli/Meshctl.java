@@ -14,6 +14,7 @@ import io.meshd.cli.grammar.FlagGrammar;
 import io.meshd.cli.grammar.UsageFailure;
 import io.meshd.cli.grammar.ValueParser;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.SshTunnel;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -188,10 +189,21 @@ public final class Meshctl {
     // A script gets the values that it asks for as they are.
     boolean coloured = terminal && format != null && Template.hasControls(format);
     boolean raw = coloured || (!terminal && (format != null || command.printsFiles()));
-    command.bind(
-        new Session(
-            new ApiClient(host(globals)), in, raw ? rawOut : out, err, terminal, clock, docker));
-    return coloured ? Template.escapingValues(command::run) : command.run();
+    String host = host(globals);
+    try (SshTunnel tunnel =
+        host.startsWith(SshTunnel.SCHEME) ? SshTunnel.open(host, this::abort) : null) {
+      ApiClient api = tunnel == null ? new ApiClient(host) : new ApiClient(tunnel);
+      command.bind(new Session(api, in, raw ? rawOut : out, err, terminal, clock, docker));
+      return coloured ? Template.escapingValues(command::run) : command.run();
+    }
+  }
+
+  /** Ends meshctl from another thread than the command's. */
+  @SuppressWarnings("SystemExitOutsideMain") // the command may be blocked in any call
+  private void abort(String error) {
+    err.println(error);
+    err.flush();
+    System.exit(1);
   }
 
   private static CommandLine line(Object command) {

@@ -40,6 +40,9 @@ public final class ApiClient {
   private static final String UNIX = "unix://";
   private static final String TCP = "tcp://";
 
+  /** The daemon's address as the user has given it. */
+  private final String name;
+
   private final String host;
   private final UnixHttp http;
   private final String prefix;
@@ -51,30 +54,45 @@ public final class ApiClient {
    * @param host {@code unix:///path} or {@code tcp://host[:port]}
    */
   public ApiClient(String host) {
+    this(host, host);
+  }
+
+  public ApiClient(SshTunnel tunnel) {
+    this(tunnel.url(), UNIX + tunnel.socket());
+  }
+
+  private ApiClient(String name, String host) {
     this(
+        name,
         host,
         httpOf(host, ServiceSetting.USER_AGENT),
         "/v" + Paths.COMMON_API_VERSION,
         new ConcurrentHashMap<>());
   }
 
+  /** The address for Docker's client. Over SSH it is a local socket, so see {@link #isRemote}. */
   public String host() {
     return host;
   }
 
+  /** Whether the daemon may be on another machine, whose files and images are not meshctl's. */
+  public boolean isRemote() {
+    return !name.startsWith(UNIX);
+  }
+
   /** A client that asks in the daemon's newest API version. */
   public ApiClient newest() {
-    return new ApiClient(host, http, "", standing);
+    return new ApiClient(name, host, http, "", standing);
   }
 
   /** A client that gets tasks as Docker's clients do; see {@link Tasks#keepsDesiredState}. */
   public ApiClient forDisplay() {
-    return new ApiClient(host, httpOf(host, "meshctl-ps"), prefix, standing);
+    return new ApiClient(name, host, httpOf(host, "meshctl-ps"), prefix, standing);
   }
 
   /** A client that asks as another program would; {@code version} is a prefix such as /v1.47. */
   ApiClient as(String agent, String version) {
-    return new ApiClient(host, httpOf(host, agent), version, standing);
+    return new ApiClient(name, host, httpOf(host, agent), version, standing);
   }
 
   /** Opens the response to a GET whatever its status is, to pass it on. */
@@ -87,7 +105,9 @@ public final class ApiClient {
     standing.put(name, value);
   }
 
-  private ApiClient(String host, UnixHttp http, String prefix, Map<String, String> standing) {
+  private ApiClient(
+      String name, String host, UnixHttp http, String prefix, Map<String, String> standing) {
+    this.name = name;
     this.standing = standing;
     this.prefix = prefix;
     this.host = host;
@@ -102,7 +122,7 @@ public final class ApiClient {
         host.startsWith(TCP) ? TcpDialer.of(host.substring(TCP.length()), System.getenv()) : null;
     if (dialer == null) {
       throw new Failure(
-          "unable to parse meshd host \"%s\": expected unix:///path or tcp://host:port"
+          "unable to parse meshd host \"%s\": expected unix:///path, ssh://user@host or tcp://host:port"
               .formatted(host));
     }
     return new UnixHttp(dialer, agent);
@@ -221,7 +241,7 @@ public final class ApiClient {
     } catch (NoSuchFileException | ConnectException e) {
       throw absent();
     } catch (SocketException e) {
-      if (host.startsWith(UNIX) && String.valueOf(e.getMessage()).contains("Permission denied")) {
+      if (!isRemote() && String.valueOf(e.getMessage()).contains("Permission denied")) {
         throw new Failure(FixedText.SOCKET_DENIED.text(host));
       }
       throw e.getMessage() != null && e.getMessage().contains("No such file")
@@ -234,7 +254,7 @@ public final class ApiClient {
 
   private Failure absent() {
     return new Failure(
-        "Cannot connect to the meshd daemon at %s. Is the meshd daemon running?".formatted(host));
+        "Cannot connect to the meshd daemon at %s. Is the meshd daemon running?".formatted(name));
   }
 
   private Failure broken(IOException e) {
@@ -244,7 +264,7 @@ public final class ApiClient {
       reason = "it refused the client certificate: " + reason.replaceFirst(".*: ", "");
     }
     return new Failure(
-        "error during connect to the meshd daemon at %s: %s".formatted(host, reason));
+        "error during connect to the meshd daemon at %s: %s".formatted(name, reason));
   }
 
   private static Failure refusal(int status, byte[] body) {
@@ -281,11 +301,11 @@ public final class ApiClient {
         if (type == JsonNode.class) {
           return type.cast(NullNode.getInstance());
         }
-        throw new Failure("the meshd daemon at %s sent an empty response".formatted(host));
+        throw new Failure("the meshd daemon at %s sent an empty response".formatted(name));
       }
       return value;
     } catch (IOException e) {
-      throw new Failure("the meshd daemon at %s sent an invalid response".formatted(host));
+      throw new Failure("the meshd daemon at %s sent an invalid response".formatted(name));
     }
   }
 

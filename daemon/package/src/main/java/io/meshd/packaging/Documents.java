@@ -120,7 +120,9 @@ public final class Documents {
     }
     if (above.isEmpty()) {
       page.section("ENVIRONMENT")
-          .term("MESHD_HOST", "Daemon socket, as for --host. Default: unix:///run/meshd/meshd.sock")
+          .term(
+              "MESHD_HOST",
+              "Daemon socket, as for --host, such as ssh://user@host. Default: unix:///run/meshd/meshd.sock")
           .term(
               "DOCKER_CERT_PATH",
               "Directory with ca.pem, cert.pem and key.pem for a tcp:// host. Default:"

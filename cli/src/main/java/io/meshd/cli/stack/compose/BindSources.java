@@ -1,7 +1,9 @@
 package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Containers;
 import io.meshd.api.SourceKind;
+import io.meshd.cli.http.ApiClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,14 +16,17 @@ import java.util.stream.Collectors;
  */
 record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
   private boolean isOnNode() {
-    return node.isCalled() && stack.api().host().startsWith("unix://");
+    return node.isCalled() && !stack.api().isRemote();
+  }
+
+  private Set<String> knownSources() {
+    return stack.services().values().stream()
+        .flatMap(one -> PlannedService.sources(one.path("Spec"), "bind"))
+        .collect(Collectors.toSet());
   }
 
   void check(PlannedService service) {
-    Set<String> known =
-        stack.services().values().stream()
-            .flatMap(one -> PlannedService.sources(one.path("Spec"), "bind"))
-            .collect(Collectors.toSet());
+    Set<String> known = knownSources();
     Setting volumes = service.file.get("volumes");
     for (JsonNode mount : PlannedService.mounts(service.spec, "bind").toList()) {
       String source = mount.path("Source").asText();
@@ -56,12 +61,22 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
             .equals(old.at("/TaskTemplate/Placement/Constraints"));
     for (JsonNode mount : PlannedService.mounts(service.spec, "bind").toList()) {
       String source = mount.path("Source").asText();
-      if (service.mayMove(stack)
+      if (stack.api().isRemote()
+          && !service.isTied()
+          && isInProject(source)
+          && !knownSources().contains(source)) {
+        service
+            .file
+            .get("volumes")
+            .refuse(
+                "%s is a new or changed bind source on this machine: run this deploy on a node that has the project's files"
+                    .formatted(source));
+      } else if (service.mayMove(stack)
           && service.convertedTask == null
           && isCreated(mount)
           && !mount.path("ReadOnly").asBoolean()
           && !(samePlaces && PlannedService.sources(old, "bind").anyMatch(source::equals))
-          && isOnlyHere(Path.of(source))) {
+          && isOnlyHere(mount)) {
         service
             .file
             .get("deploy")
@@ -73,7 +88,12 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
     }
   }
 
-  private boolean isOnlyHere(Path source) {
+  /** From another machine the path cannot be examined, so the spec alone decides. */
+  private boolean isOnlyHere(JsonNode mount) {
+    if (stack.api().isRemote()) {
+      return SourceKind.writesData(ApiClient.convert(mount, Containers.Mount.class));
+    }
+    Path source = Path.of(mount.path("Source").asText());
     return Files.exists(source) ? kindHere(source).isLocal() : isInProject(source.toString());
   }
 

@@ -111,7 +111,9 @@ final class OtherOwners {
   }
 
   /** Sockets and the system's files are often mounted without {@code :ro}. */
-  private static boolean hasData(String source) {
-    return !source.startsWith("/") || BindSources.kindHere(Path.of(source)) != SourceKind.NO_DATA;
+  private boolean hasData(String source) {
+    return !source.startsWith("/")
+        || stack.api().isRemote()
+        || BindSources.kindHere(Path.of(source)) != SourceKind.NO_DATA;
   }
 }

@@ -161,6 +161,13 @@ final class ProjectImages {
     if (policy.text().equals("build")) {
       policy.warn("meshd builds no images: run `docker compose build` before each deploy");
     }
+    if (isBuilt(service) && stack.api().isRemote()) {
+      service
+          .file
+          .get("build")
+          .warn(
+              "a remote deploy does not see the images that are built on this machine: build on the project's node, or push the service's `image` and deploy with --resolve-image always");
+    }
     ImageChoice choice = choice(service);
     if (isBuilt(service) && choice.version().isEmpty()) {
       refuseMissingBuild(service);
@@ -200,7 +207,9 @@ final class ProjectImages {
             "image %s is missing, and meshd builds no images: run `docker compose build`%s%s"
                 .formatted(
                     name,
-                    manager.onProjectNode() ? "" : " and the deploy on the project's node",
+                    manager.onProjectNode() && !stack.api().isRemote()
+                        ? ""
+                        : " and the deploy on the project's node",
                     choice(service).mayAskRegistry()
                         ? "; " + registries.whyNotFound(name.text())
                         : ""));
