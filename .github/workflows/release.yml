@@ -34,6 +34,6 @@ jobs:
           name: meshd-${{ matrix.arch }}
           if-no-files-found: error
           path: |
-            daemon/package/target/release/meshd*
+            daemon/package/target/release/mesh*
             daemon/package/target/release/SHA256SUMS
             daemon/package/target/release/sbom.cdx.json

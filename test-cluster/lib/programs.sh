@@ -15,7 +15,8 @@ LINK_PROGRAMS=(gcc /usr/include/stdio.h) # to compile link-emulator.c
 TEST_PROGRAMS=("${BASE_PROGRAMS[@]}" "${DOCKER_PROGRAMS[@]}" "${LINK_PROGRAMS[@]}"
   chromium conntrack debootstrap dig dnsmasq docker-compose
   docker-registry ethtool git haproxy hey htpasswd iperf3 jq mke2fs nginx openssl patchelf pebble prometheus promtool redis-cli
-  redis-server serf shellcheck socat strace tcpdump tshark /usr/bin/python3 /usr/lib/python3/dist-packages/docker '/usr/lib/*/faketime')
+  redis-server serf shellcheck socat ssh ssh-keygen sshd strace tcpdump tshark
+  /usr/bin/python3 /usr/lib/python3/dist-packages/docker '/usr/lib/*/faketime')
 
 apt_has() { [ -n "$(apt-cache madison "$1" 2>/dev/null)" ]; }
 
@@ -41,7 +42,8 @@ package_of() {
     qemu-system-aarch64) echo qemu-system-arm ;;
     qemu-system-x86_64) echo qemu-system-x86 ;;
     redis-cli) echo redis-tools ;;
-    ssh) echo openssh-client ;;
+    ssh | ssh-keygen) echo openssh-client ;;
+    sshd) echo openssh-server ;;
     tincd) echo tinc ;;
     wg) echo wireguard-tools ;;
     */debian-archive-keyring.gpg) echo debian-archive-keyring ;;
