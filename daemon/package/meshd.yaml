@@ -96,6 +96,18 @@
 # does, so that the host does not become a router. Set this to true to leave the policy unchanged.
 #ip-forward-no-drop: false
 
+# When the Docker Engine's disk is this full, meshd removes old images until 5 percentage points less are
+# used, the longest unused first. It removes only images that it has pulled itself and that no service or
+# rollback needs; see /usr/share/doc/meshd/docs/manual/OPERATING.md. A percentage from 1 to 99, or "off".
+#image-cleanup: 85%
+
+# How long such an image must have been unused. At least 1s.
+#image-min-age: 1h
+
+# Whether the log of a new container task is limited to five files of 20 MB, if its driver is json-file and
+# neither its service nor the Engine's daemon.json sets max-size or max-file.
+#limit-container-logs: true
+
 # Devices that container tasks on this node may ask for (the label io.meshd.devices): paths, directories with
 # everything below them, and CDI names, as a YAML list or separated by commas. * matches any characters but
 # a slash. A symbolic link and its target must both be listed. Default: none.

@@ -117,7 +117,7 @@ class PackageArrowsTest {
                           network.ingress network.peers state state.format state.view
       network.ingress:    host.epoll host.linux host.socket
       network.peers:      security state state.format state.view
-      node.config:        host.link host.linux host.socket http network.peers
+      node.config:        host.link host.linux host.socket http network.peers tasks.container
       node.role:          cluster.backup cluster.certs cluster.command cluster.control
                           cluster.history cluster.join cluster.orchestrate cluster.watch host.disk
                           host.linux http node.config observe.metrics raft raft.transport security
@@ -159,6 +159,7 @@ class PackageArrowsTest {
                           tasks.reconcile tasks.runtime cluster.orchestrate
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state state.view tasks.engine tasks.process tasks.runtime
+      rest.image:         cluster.command cluster.control http state state.volume
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
       rest.move:          cluster.command cluster.control cluster.orchestrate host.disk host.linux
                           http rest.container rest.request state state.format state.template

@@ -224,6 +224,7 @@ public final class Node implements AutoCloseable {
               tasks.neededImages(),
               choices));
       tasks.start();
+      tasks.startImageCleanup(api.cluster());
       opened.add(new AbandonedMoves(api.cluster()).loop()).start();
     } catch (IOException | InterruptedException | RuntimeException e) {
       active = null;

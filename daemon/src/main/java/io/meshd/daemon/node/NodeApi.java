@@ -34,6 +34,7 @@ import io.meshd.daemon.rest.container.ClusterExecRoutes;
 import io.meshd.daemon.rest.container.NodeContainerRoutes;
 import io.meshd.daemon.rest.container.PortForwardRoutes;
 import io.meshd.daemon.rest.container.TaskRelay;
+import io.meshd.daemon.rest.image.ImageNeeds;
 import io.meshd.daemon.rest.move.VolumeRoutes;
 import io.meshd.daemon.rest.source.RecordedSources;
 import io.meshd.daemon.rest.source.VanishedSources;
@@ -161,6 +162,7 @@ final class NodeApi implements AutoCloseable {
     new NodeContainerRoutes(cluster, engine).addTo(routes);
     heldServices.addTo(routes);
     VolumeRemovals.addTo(routes, cluster);
+    ImageNeeds.addTo(routes, cluster);
     WhileActive<TaskRelay.Parts> relayParts = node.active().map(NodeApi::relayParts);
     new ClusterExecRoutes(cluster, relayParts, config.socket()).addTo(routes);
     new PortForwardRoutes(cluster, relayParts).addTo(routes);

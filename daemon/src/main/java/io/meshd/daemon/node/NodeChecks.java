@@ -77,7 +77,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -144,7 +143,9 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("flows", new FlowCheck(state, dataplane, node::counters));
     doctor.add("disk", new DiskCheck(here, dataDir));
     doctor.add(
-        "disk", new EngineUsageCheck(here.hostname(), disks, node.tasks().usage(), Set.of()));
+        "disk",
+        new EngineUsageCheck(
+            here.hostname(), disks, node.tasks().usage(), node.tasks().imageCleanup().removable()));
     doctor.add("state", new StateSizeCheck(here));
     doctor.add("limits", new DescriptorCheck());
     doctor.add("limits", new KernelLimitsCheck(dataDir));

@@ -6,6 +6,7 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.rest.image.ImageNeeds;
 import io.meshd.daemon.rest.volume.VolumeRemovals;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -14,6 +15,8 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.BridgeSteps;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
+import io.meshd.daemon.tasks.container.DiskSavers;
+import io.meshd.daemon.tasks.container.ImageCleanup;
 import io.meshd.daemon.tasks.container.KeptImages;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -60,6 +63,7 @@ final class NodeTasks implements AutoCloseable {
   private final NetworkPlugin plugin;
   private final EngineUsage usage;
   private final KeptImages keptImages;
+  private final ImageCleanup imageCleanup;
   private final NeededImages neededImages;
 
   /**
@@ -100,6 +104,10 @@ final class NodeTasks implements AutoCloseable {
                   reports));
       engine = new Engine(config.dockerSocket(), config.socket());
       usage = new EngineUsage(engine);
+      imageCleanup =
+          opened.add(
+              new ImageCleanup(
+                  engine, config.dataDir().resolve("pulled-images.json"), config.imageCleanup()));
       EgressNetwork egress = new EgressNetwork(engine);
       containers =
           opened.add(
@@ -114,6 +122,7 @@ final class NodeTasks implements AutoCloseable {
                       () -> egress.prepare(states.get()),
                       plumbing.bridges().firewall()::coverBridges),
                   slots,
+                  new DiskSavers(imageCleanup, config.limitContainerLogs()),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
       keptImages = opened.add(new KeptImages(engine));
@@ -198,6 +207,14 @@ final class NodeTasks implements AutoCloseable {
   /** The result needs whole states. */
   StateListener startVolumeRemovals(ClusterAccess cluster) {
     return opened.add(new VolumeRemovals(cluster, engine)).start();
+  }
+
+  void startImageCleanup(ClusterAccess cluster) {
+    imageCleanup.start((id, names) -> ImageNeeds.ask(cluster, id, names));
+  }
+
+  ImageCleanup imageCleanup() {
+    return imageCleanup;
   }
 
   /** The result needs whole states. */
@@ -292,6 +309,7 @@ final class NodeTasks implements AutoCloseable {
     errors.attempt(reconciler::leave);
     errors.attempt(containers::removeContainers);
     errors.attempt(keptImages::release);
+    errors.attempt(imageCleanup::release);
     containers.close();
     errors.attempt(() -> plugin.leave(hadContainers));
     errors.attempt(payloads::close);

@@ -256,6 +256,7 @@ public record Assignment(
         null,
         null,
         null,
+        null,
         null);
   }
 }

@@ -194,6 +194,9 @@ public final class CommandFormat {
   /** Services that keep the spec before their last deploy, and deploys that supersede others. */
   public static final int UNDO_POINTS = 18;
 
+  /** The last images of removed services, and leaders that say whether an image is needed. */
+  public static final int LAST_IMAGES = 18;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = STORED_HOLDS;
 

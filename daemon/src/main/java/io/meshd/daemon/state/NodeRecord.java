@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *     stand-in address
  * @param abandonedAt see {@link #abandoned}
  * @param removedVolumes see {@code volume.RemovedVolumes}; the oldest first, and null for none
+ * @param lastImages see {@code volume.LastImages}; likewise
  */
 public record NodeRecord(
     String id,
@@ -49,7 +50,8 @@ public record NodeRecord(
     @Nullable Long exclusionVersion,
     @Nullable Integer formerNumber,
     @Nullable String abandonedAt,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> removedVolumes) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> removedVolumes,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> lastImages) {
 
   /** Nodes with a lower number have a slice of source ports for clients' addresses. */
   public static final int SLICES = 128;
@@ -269,6 +271,7 @@ public record NodeRecord(
     public @Nullable Integer formerNumber = NodeRecord.this.formerNumber;
     public @Nullable String abandonedAt = NodeRecord.this.abandonedAt;
     public @Nullable List<String> removedVolumes = NodeRecord.this.removedVolumes;
+    public @Nullable List<String> lastImages = NodeRecord.this.lastImages;
 
     /** Builds the record with the revision's version and time. */
     public NodeRecord build(Revision revision) {
@@ -293,7 +296,8 @@ public record NodeRecord(
           exclusionVersion,
           formerNumber,
           abandonedAt,
-          removedVolumes);
+          removedVolumes,
+          lastImages);
     }
   }
 }

@@ -48,7 +48,9 @@ class ConfigExtremesTest {
       case TASK_SOCKET -> new Range("engine", "swarm");
       case FLOW_CACHE -> new Range("off", "kernel");
       case UDP_OFFLOAD -> new Range("off", "auto");
-      case IP_FORWARD_NO_DROP, ALLOW_PRIVILEGED -> new Range("false", "true");
+      case IMAGE_CLEANUP -> new Range("1", "99%");
+      case IMAGE_MIN_AGE -> new Range("1s", "2562047h");
+      case IP_FORWARD_NO_DROP, ALLOW_PRIVILEGED, LIMIT_CONTAINER_LOGS -> new Range("false", "true");
       case ALLOW_DEVICES -> new Range("/d", "/dev/ttyUSB0,".repeat(30_000));
     };
   }

@@ -92,6 +92,21 @@ public record NodeCall<Q>(
     }
   }
 
+  /** Tries the managers in turn until the leader responds, and returns its response. */
+  public byte[] askLeader(ClusterAccess cluster, Q asked) throws IOException, InterruptedException {
+    IOException failure = new IOException("no manager is known");
+    for (NodeRecord node : cluster.control().state().nodes().values()) {
+      if (node.manager() && !node.gone()) {
+        try (InputStream response = open(cluster.nodes(), node, asked, NodeReader.LIMIT)) {
+          return response.readNBytes(MAX_RESPONSE_BYTES);
+        } catch (IOException e) {
+          failure = e;
+        }
+      }
+    }
+    throw failure;
+  }
+
   /** A call whose response is one JSON document, which {@code here} makes for this node. */
   public record Document<Q, A>(
       ClusterAccess cluster, NodeCall<Q> call, TypeReference<A> type, Question<Q, A> here) {

@@ -61,6 +61,16 @@ public enum ConfigKey {
       "ip-forward-no-drop",
       "BOOL",
       "Do not set the FORWARD policy to DROP when enabling IP forwarding (default: false)"),
+  IMAGE_CLEANUP(
+      "image-cleanup",
+      "PERCENT",
+      "Disk usage at which old images of tasks are removed, or off (default: 85)"),
+  IMAGE_MIN_AGE(
+      "image-min-age", "DURATION", "How long such an image must have been unused (default: 1h)"),
+  LIMIT_CONTAINER_LOGS(
+      "limit-container-logs",
+      "BOOL",
+      "Limit unlimited json-file logs of new tasks to five files of 20 MB (default: true)"),
   ALLOW_DEVICES(
       HostPermissions.DEVICES_KEY,
       "LIST",

@@ -4,6 +4,7 @@ import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.PlainText;
 import io.meshd.api.Version;
+import io.meshd.api.settings.GoDurations;
 import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.linux.Sysctls;
@@ -13,12 +14,14 @@ import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
 import io.meshd.daemon.node.config.MeshdConfig.UdpOffload;
+import io.meshd.daemon.tasks.container.ImageCleanup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -266,9 +269,42 @@ public final class ConfigReader {
             : word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
         word(values.get(ConfigKey.UDP_OFFLOAD), UdpOffload.AUTO, "auto or off"),
         isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
+        new ImageCleanup.Settings(
+            cleanupLimit(values.get(ConfigKey.IMAGE_CLEANUP)),
+            minAge(values.get(ConfigKey.IMAGE_MIN_AGE))),
+        !values.containsKey(ConfigKey.LIMIT_CONTAINER_LOGS)
+            || isTrue(values.get(ConfigKey.LIMIT_CONTAINER_LOGS)),
         new HostPermissions(
             devices(values.get(ConfigKey.ALLOW_DEVICES), limits),
             isTrue(values.get(ConfigKey.ALLOW_PRIVILEGED))));
+  }
+
+  private static @Nullable Integer cleanupLimit(@Nullable Value value) throws StartupException {
+    if (value == null) {
+      return ImageCleanup.Settings.DEFAULT.limit();
+    }
+    if (value.text().matches("(?i)off|false")) {
+      return null;
+    }
+    if (!value.text().matches("[1-9][0-9]? ?%?")) {
+      throw error(value, "a percentage from 1 to 99, or off");
+    }
+    return Integer.valueOf(value.text().replaceAll("\\D", ""));
+  }
+
+  private static Duration minAge(@Nullable Value value) throws StartupException {
+    if (value == null) {
+      return ImageCleanup.Settings.DEFAULT.minAge();
+    }
+    try {
+      Duration age = Duration.ofNanos(GoDurations.nanos(value.text()));
+      if (age.toSeconds() >= 1) {
+        return age;
+      }
+    } catch (IllegalArgumentException _) {
+      // thrown below, in the same words for every mistake
+    }
+    throw error(value, "a duration of at least 1s, such as 30m or 168h");
   }
 
   private static List<String> devices(@Nullable Value value, ConfigLimits limits)

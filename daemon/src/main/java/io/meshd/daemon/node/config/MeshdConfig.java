@@ -2,6 +2,7 @@ package io.meshd.daemon.node.config;
 
 import io.meshd.api.HostPermissions;
 import io.meshd.api.tls.TlsFiles;
+import io.meshd.daemon.tasks.container.ImageCleanup;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  *     auto
  * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
  *     IP forwarding on; default false
+ * @param imageCleanup {@code image-cleanup} and {@code image-min-age}: when old images are removed
+ * @param limitContainerLogs {@code limit-container-logs}: whether a new task's log gets a limit if
+ *     it would have none; default true
  * @param hostPermissions {@code allow-devices} and {@code allow-privileged}: what container tasks
  *     may have of the host; default nothing
  */
@@ -69,6 +73,8 @@ public record MeshdConfig(
     @Nullable FlowCache flowCache,
     UdpOffload udpOffload,
     boolean ipForwardNoDrop,
+    ImageCleanup.Settings imageCleanup,
+    boolean limitContainerLogs,
     HostPermissions hostPermissions) {
 
   /** Whether the kernel carries frames by itself; lower case in the file. */

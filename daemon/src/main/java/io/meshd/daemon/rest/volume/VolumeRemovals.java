@@ -6,13 +6,11 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeAuthorizer;
 import io.meshd.daemon.cluster.control.NodeCall;
-import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.volume.RemovedVolumes;
@@ -21,7 +19,6 @@ import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -110,7 +107,7 @@ public final class VolumeRemovals implements AutoCloseable {
     for (String name : names.stream().filter(one -> hasRecord(state, one)).toList()) {
       try {
         if (engine.find("/volumes/" + Engine.encoded(name)) == null) {
-          tellLeader(state, name);
+          var _ = FORGET.askLeader(cluster, name);
         }
       } catch (NoEngineException _) {
         return; // its return wakes the loop
@@ -121,22 +118,6 @@ public final class VolumeRemovals implements AutoCloseable {
         removed.remove(name);
       }
     }
-  }
-
-  private void tellLeader(ClusterState state, String name)
-      throws IOException, InterruptedException {
-    IOException failure = new IOException("no manager is known");
-    for (NodeRecord node : state.nodes().values()) {
-      if (node.manager() && !node.gone()) {
-        try (InputStream response = FORGET.open(cluster.nodes(), node, name, NodeReader.LIMIT)) {
-          var _ = response.readAllBytes();
-          return;
-        } catch (IOException e) {
-          failure = e;
-        }
-      }
-    }
-    throw failure;
   }
 
   /** A node can end only its own records. */

@@ -41,6 +41,7 @@ final class NodeTransitions {
               null,
               null,
               null,
+              null,
               null));
     } else if (!old.description().equals(command.description())
         || !old.vtep().equals(command.vtep())

@@ -23,6 +23,7 @@ import io.meshd.daemon.state.check.EndpointSpecCheck;
 import io.meshd.daemon.state.check.PolicyCheck;
 import io.meshd.daemon.state.check.ServiceSpecCheck;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.volume.LastImages;
 import io.meshd.daemon.state.volume.RemovedVolumes;
 import java.util.HashMap;
 import java.util.List;
@@ -414,7 +415,13 @@ final class ServiceTransitions {
         draft.nodes = draft.nodes.plus(node.id(), node);
       }
     }
-    for (TaskRecord task : draft.groups.tasksOfService(draft, service.id())) {
+    List<TaskRecord> tasks = draft.groups.tasksOfService(draft, service.id());
+    if (draft.means(CommandFormat.LAST_IMAGES)) {
+      for (NodeRecord node : LastImages.afterRemoval(service, tasks, draft.nodes)) {
+        draft.nodes = draft.nodes.plus(node.id(), node);
+      }
+    }
+    for (TaskRecord task : tasks) {
       TaskTransitions.end(draft, task, TaskState.REMOVE);
     }
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {

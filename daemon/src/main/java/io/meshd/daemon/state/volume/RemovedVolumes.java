@@ -3,6 +3,8 @@ package io.meshd.daemon.state.volume;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.TreeMultimap;
 import com.google.common.hash.Hashing;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Containers;
@@ -26,8 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -205,10 +209,7 @@ public final class RemovedVolumes {
                 homesOfMounts(service, slot, stored, nodes, byVolumeToo)
                     .forEach(
                         (mount, home) -> {
-                          NodeRecord node = nodes.get(home.nodeId());
-                          String name =
-                              String.valueOf(
-                                  TaskTemplates.fill(mount, service, slot, node).source());
+                          String name = sourceName(mount, service, slot, nodes.get(home.nodeId()));
                           bySlot.put(
                               slotKey(service, successor(service, slot, mount), mount), home);
                           if (byVolumeToo && isWrittenVolume(mount, home)) {
@@ -244,6 +245,39 @@ public final class RemovedVolumes {
       }
     }
     return changed;
+  }
+
+  /** By node ID, a key for each source in which the removed service leaves data there. */
+  static SetMultimap<String, String> keysByNode(
+      ServiceRecord service, Map<String, NodeRecord> nodes) {
+    SetMultimap<String, String> keys = TreeMultimap.create();
+    service
+        .homes()
+        .forEach(
+            (slot, stored) ->
+                homesOfMounts(service, slot, stored, nodes, true)
+                    .forEach(
+                        (mount, home) ->
+                            keys.put(
+                                home.nodeId(),
+                                isWrittenVolume(mount, home)
+                                    ? volumeKey(
+                                        sourceName(mount, service, slot, nodes.get(home.nodeId())))
+                                    : slotKey(service, successor(service, slot, mount), mount))));
+    return keys;
+  }
+
+  /** The keys of the data that removed services have left on the node. */
+  static Set<String> keysOn(NodeRecord node) {
+    return of(node).stream()
+        .filter(one -> one.isOn(node.id()))
+        .map(Entry::key)
+        .collect(Collectors.toSet());
+  }
+
+  private static String sourceName(
+      Containers.Mount mount, ServiceRecord service, long slot, @Nullable NodeRecord node) {
+    return String.valueOf(TaskTemplates.fill(mount, service, slot, node).source());
   }
 
   /**
@@ -411,7 +445,7 @@ public final class RemovedVolumes {
     return digest("  " + name);
   }
 
-  private static String digest(String text) {
+  static String digest(String text) {
     return Hashing.sha256()
         .hashString(text, StandardCharsets.UTF_8)
         .toString()

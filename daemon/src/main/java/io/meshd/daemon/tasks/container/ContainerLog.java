@@ -70,14 +70,17 @@ final class ContainerLog {
       add(frame, textStart(frame), frame.length);
     }
 
+    /** Copies whole spans: the Engine skips the rotated files of a follower that falls behind. */
     void add(byte[] bytes, int from, int to) throws IOException {
-      for (int i = from; i < to; i++) {
-        if (bytes[i] == '\n' || line.size() >= MAX_LINE) {
+      String text = new String(bytes, 0, to, StandardCharsets.ISO_8859_1);
+      for (int start = from; start < to; ) {
+        int newline = text.indexOf('\n', start);
+        int end = Math.min(newline < 0 ? to : newline, start + MAX_LINE - line.size());
+        line.write(bytes, start, end - start);
+        if (end < to) {
           emit();
         }
-        if (bytes[i] != '\n') {
-          line.write(bytes[i]);
-        }
+        start = end == newline ? end + 1 : end;
       }
     }
 

@@ -65,6 +65,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       HostPermissions permissions,
       BridgeSteps bridges,
       HeldSlots slots,
+      DiskSavers savers,
       TaskStatus.Listener listener)
       throws IOException {
     this(
@@ -76,6 +77,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         permissions,
         bridges,
         slots,
+        savers,
         listener,
         ContainerTask.Limits.ORDINARY);
   }
@@ -90,6 +92,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       HostPermissions permissions,
       BridgeSteps bridges,
       HeldSlots slots,
+      DiskSavers savers,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)
       throws IOException {
@@ -104,7 +107,8 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
             swarm,
             permissions,
             bridges,
-            new UsedSources(folder, engine, slots));
+            new UsedSources(folder, engine, slots),
+            savers);
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;

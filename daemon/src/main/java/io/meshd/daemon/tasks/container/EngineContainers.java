@@ -60,6 +60,7 @@ final class EngineContainers {
   final FoundMounts mounts;
   final UsedSources sources;
   private final BindDirectories directories;
+  private final LogLimit logLimit;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -78,7 +79,8 @@ final class EngineContainers {
       MountedSockets swarm,
       HostPermissions permissions,
       BridgeSteps bridges,
-      UsedSources sources) {
+      UsedSources sources,
+      DiskSavers savers) {
     this.sources = sources;
 
     this.bridges = bridges;
@@ -90,7 +92,8 @@ final class EngineContainers {
     this.directories = new BindDirectories(calls);
     this.existing = new ExistingContainers(calls);
     this.networks = new EngineNetworks(calls);
-    this.images = new EngineImages(calls);
+    this.images = new EngineImages(calls, savers.images());
+    this.logLimit = new LogLimit(calls, savers.limitsLogs());
     this.names = new ChosenNames(calls);
     this.mounts = new FoundMounts(calls);
   }
@@ -164,7 +167,10 @@ final class EngineContainers {
     swarm.checkVolumes(container, calls);
     prepareSources(task);
     CreateRequest request = new CreateRequest(task, withProtectedSources(task, container));
-    String id = make(task, request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess));
+    String id =
+        logLimit.create(
+            request.body(joined.isEmpty() ? null : joined.getFirst(), hostAccess),
+            body -> make(task, body));
     for (int i = 1; i < joined.size(); i++) {
       var _ =
           calls.post(
@@ -233,7 +239,7 @@ final class EngineContainers {
    * making or removing an earlier one, for example since before meshd was restarted. A container
    * can be removed only when its volumes are filled, and not twice at the same time.
    */
-  private String make(DesiredTask task, Map<String, Object> body) throws IOException {
+  private String make(DesiredTask task, Object body) throws IOException {
     String path = "/containers/create?name=" + Engine.encoded(task.name());
     long begin = System.nanoTime();
     for (boolean first = true; ; first = false) {

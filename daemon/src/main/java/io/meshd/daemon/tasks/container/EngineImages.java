@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -52,6 +53,7 @@ final class EngineImages implements ImageStore {
   private static final Pattern REFERENCE = Pattern.compile("[\\w\\[][\\w.:/@+\\[\\]-]*");
 
   private final EngineCalls calls;
+  private final ImageCleanup cleanup;
   private final Duration patience;
 
   /** The Engine's last message about a pull, and whether it reports an error. */
@@ -66,12 +68,13 @@ final class EngineImages implements ImageStore {
 
   private volatile BiPredicate<String, String> justPulled = (_, _) -> false;
 
-  EngineImages(EngineCalls calls) {
-    this(calls, REGISTRY_ANSWERS);
+  EngineImages(EngineCalls calls, ImageCleanup cleanup) {
+    this(calls, cleanup, REGISTRY_ANSWERS);
   }
 
-  EngineImages(EngineCalls calls, Duration patience) {
+  EngineImages(EngineCalls calls, ImageCleanup cleanup, Duration patience) {
     this.calls = calls;
+    this.cleanup = cleanup;
     this.patience = patience;
   }
 
@@ -89,6 +92,9 @@ final class EngineImages implements ImageStore {
       throws IOException {
     if (!justPulled.test(serviceId, container.image()) || !has(container.image())) {
       ensure(container.image(), registryAuth, pulling);
+    }
+    if (ComposeLabels.isUsedBy(container.spec())) {
+      cleanup.keepTag(container.image());
     }
     for (Containers.Mount mount : container.mounts()) {
       if ("image".equals(mount.type())) {
@@ -123,7 +129,9 @@ final class EngineImages implements ImageStore {
       if (!image.contains("@")
           && !image.startsWith("sha256:")
           && !isSilent(RegistryAuth.registryOf(image))) {
+        JsonNode before = cleanup.beforePull();
         update(image, registryAuth, pulling);
+        cleanup.afterPull(before, image);
       }
       return;
     }
@@ -131,7 +139,9 @@ final class EngineImages implements ImageStore {
       // A pull would ask Docker Hub for a repository of that name.
       throw new RefusedException(404, "No such image: " + image);
     }
+    JsonNode before = cleanup.beforePull();
     Pulled pulled = pull(image, registryAuth, pulling);
+    cleanup.afterPull(before, image);
     if (has(image)) {
       return;
     }
@@ -192,15 +202,7 @@ final class EngineImages implements ImageStore {
   }
 
   private boolean has(String image) throws IOException {
-    try {
-      var _ = calls.get("/images/" + image + "/json");
-      return true;
-    } catch (RefusedException e) {
-      if (e.notFound()) {
-        return false;
-      }
-      throw e;
-    }
+    return cleanup.use(image) != null;
   }
 
   /**

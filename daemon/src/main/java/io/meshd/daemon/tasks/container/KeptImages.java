@@ -71,13 +71,16 @@ public final class KeptImages implements AutoCloseable {
     }
     for (JsonNode image : calls.get("/images/json")) {
       for (JsonNode name : image.path("RepoTags")) {
-        String tag = EngineImages.tag(name.asText());
-        if (tag.matches(NAME + "-\\p{XDigit}{12}") && !wanted.contains(tag)) {
+        if (isOwnTag(name.asText()) && !wanted.contains(EngineImages.tag(name.asText()))) {
           // With force, a container's image only loses the name.
           calls.delete("/images/" + name.asText() + "?force=true");
         }
       }
     }
+  }
+
+  static boolean isOwnTag(String name) {
+    return EngineImages.tag(name).matches(NAME + "-\\p{XDigit}{12}");
   }
 
   /** Removes all tags, for a node that leaves its cluster. */

@@ -12,11 +12,13 @@ import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
 import io.meshd.daemon.node.config.MeshdConfig.UdpOffload;
+import io.meshd.daemon.tasks.container.ImageCleanup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -53,6 +55,8 @@ class ConfigReaderTest {
             null,
             UdpOffload.AUTO,
             false,
+            new ImageCleanup.Settings(85, Duration.ofHours(1)),
+            true,
             HostPermissions.NONE),
         read());
     assertEquals(4, new ConfigReader(file(), "m", 16, 1 << 20).read().dataLoops());
@@ -85,6 +89,9 @@ class ConfigReaderTest {
         flow-cache: kernel
         udp-offload: off
         ip-forward-no-drop: true
+        image-cleanup: 70%
+        image-min-age: 1h30m
+        limit-container-logs: false
         allow-devices: /dev/dri, nvidia.com/gpu=*
         allow-privileged: true
         """);
@@ -110,6 +117,8 @@ class ConfigReaderTest {
             FlowCache.KERNEL,
             UdpOffload.OFF,
             true,
+            new ImageCleanup.Settings(70, Duration.ofMinutes(90)),
+            false,
             new HostPermissions(List.of("/dev/dri", "nvidia.com/gpu=*"), true)),
         read());
   }
@@ -194,7 +203,7 @@ class ConfigReaderTest {
             + " gossip-port, data-loops, ingress-loops, log-level, hostname, health-addr,"
             + " metrics-addr, page-addr, api-addr, tlscacert, tlscert, tlskey, docker-socket,"
             + " plugin-socket, task-socket, flow-cache,"
-            + " udp-offload, ip-forward-no-drop, allow-devices, allow-privileged)",
+            + " udp-offload, ip-forward-no-drop, image-cleanup, image-min-age, limit-container-logs, allow-devices, allow-privileged)",
         failure());
   }
 

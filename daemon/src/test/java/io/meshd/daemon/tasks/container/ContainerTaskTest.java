@@ -561,6 +561,7 @@ class ContainerTaskTest {
         HostPermissions.NONE,
         new BridgeSteps(() -> {}, _ -> {}),
         HeldSlots.NONE,
+        NoDiskSavers.of(new Engine(socket, folder.resolve("own")), folder),
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -622,7 +623,8 @@ class ContainerTaskTest {
                 new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
                 HostPermissions.NONE,
                 new BridgeSteps(() -> {}, _ -> {}),
-                new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE)),
+                new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE),
+                NoDiskSavers.of(new Engine(socket, folder.resolve("own")), folder)),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

@@ -312,7 +312,8 @@ class EngineContainersTest {
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
         new BridgeSteps(() -> {}, _ -> {}),
-        new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE));
+        new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE),
+        NoDiskSavers.of(new Engine(socket, folder.resolve("own")), folder));
   }
 
   private static Map<String, Object> container(String id, List<String> names) {

@@ -37,6 +37,7 @@ class EngineImagesTest {
       new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
   private final CountDownLatch release = new CountDownLatch(1);
   private EngineCalls calls;
+  private ImageCleanup cleanup;
   private EngineImages engine;
 
   @BeforeEach
@@ -72,7 +73,8 @@ class EngineImagesTest {
     Path socket = folder.resolve("engine");
     server.openUnix(socket);
     calls = new EngineCalls(new Engine(socket, folder.resolve("own")));
-    engine = new EngineImages(calls, Duration.ofMinutes(5));
+    cleanup = NoDiskSavers.of(calls.engine(), folder).images();
+    engine = new EngineImages(calls, cleanup, Duration.ofMinutes(5));
   }
 
   @AfterEach
@@ -84,7 +86,7 @@ class EngineImagesTest {
   @Test
   void silentRegistryIsNotAskedForEachTask() throws IOException {
     images.addAll(List.of("app:latest", "app:2"));
-    EngineImages impatient = new EngineImages(calls, Duration.ofMillis(500));
+    EngineImages impatient = new EngineImages(calls, cleanup, Duration.ofMillis(500));
     impatient.ensure("app:latest", null, _ -> {});
     impatient.ensure("app:2", null, _ -> {});
     assertTrue(pulled.size() <= 1, pulled.toString());

@@ -134,6 +134,7 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
             null);
     change(s -> s.with(s.nodes().plus(id, node), s.tasks(), s.endpoints()));
   }

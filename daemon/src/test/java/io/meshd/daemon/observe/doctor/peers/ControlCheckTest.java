@@ -59,6 +59,7 @@ class ControlCheckTest {
         null,
         null,
         null,
+        null,
         null);
   }
 

@@ -1,0 +1,87 @@
+package io.meshd.daemon.state.volume;
+
+import com.google.common.collect.SetMultimap;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImageReferences;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TaskRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Remembers the last images of removed services that have left data, which may open only with that
+ * version. An entry is in the record of the node with the data, and counts while {@link
+ * RemovedVolumes} remembers that data. It has three digests, which tell other nodes no name:
+ *
+ * <pre>
+ *   SERVICE DATA IMAGE
+ * </pre>
+ *
+ * <p>The state machine writes these entries, so they must not change without a new log format.
+ */
+public final class LastImages {
+  /** Entries of each node. */
+  private static final int LIMIT = 256;
+
+  private LastImages() {}
+
+  /**
+   * The nodes whose records change when the service is removed. Its entries replace those of an
+   * earlier service of that name for the same data.
+   *
+   * @param tasks those of the service. After a failed update, they run another image than its spec
+   * @param nodes with the entries of {@link RemovedVolumes} for this removal
+   */
+  public static List<NodeRecord> afterRemoval(
+      ServiceRecord service, Collection<TaskRecord> tasks, Map<String, NodeRecord> nodes) {
+    List<String> images =
+        Stream.concat(
+                Stream.of(service.spec().taskTemplate()),
+                tasks.stream().filter(TaskRecord::running).map(TaskRecord::spec))
+            .flatMap(ImageReferences::of)
+            .map(reference -> RemovedVolumes.digest(ImageReferences.key(reference)))
+            .distinct()
+            .sorted()
+            .toList();
+    SetMultimap<String, String> data = RemovedVolumes.keysByNode(service, nodes);
+    List<NodeRecord> changed = new ArrayList<>();
+    for (String nodeId : data.keySet()) {
+      NodeRecord node = nodes.get(nodeId);
+      if (node == null || images.isEmpty()) {
+        continue;
+      }
+      List<String> entries = new ArrayList<>(current(node).toList());
+      for (String key : data.get(nodeId)) {
+        String owner = RemovedVolumes.digest(service.name()) + " " + key + " ";
+        entries.removeIf(entry -> entry.startsWith(owner));
+        images.forEach(image -> entries.add(owner + image));
+      }
+      NodeRecord.Edit edit = node.new Edit();
+      edit.lastImages = entries.stream().skip(Math.max(0, entries.size() - LIMIT)).toList();
+      changed.add(edit.build());
+    }
+    return changed;
+  }
+
+  /** Whether one of these {@linkplain ImageReferences#key keys} is of such an image. */
+  public static boolean include(ClusterState state, Set<String> keys) {
+    Set<String> digests = keys.stream().map(RemovedVolumes::digest).collect(Collectors.toSet());
+    return state.nodes().values().stream()
+        .flatMap(LastImages::current)
+        .anyMatch(entry -> digests.contains(entry.split(" ", 3)[2]));
+  }
+
+  private static Stream<String> current(NodeRecord node) {
+    if (node.lastImages() == null) {
+      return Stream.empty();
+    }
+    Set<String> data = RemovedVolumes.keysOn(node);
+    return node.lastImages().stream().filter(entry -> data.contains(entry.split(" ", 3)[1]));
+  }
+}
