@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -97,6 +98,24 @@ public final class Browser implements AutoCloseable {
               call("Input.dispatchKeyEvent", Map.of("type", "keyDown", "key", key, "text", key));
               call("Input.dispatchKeyEvent", Map.of("type", "keyUp", "key", key));
             });
+  }
+
+  /** Presses Enter. */
+  public void enter() {
+    press(Map.of("key", "Enter", "windowsVirtualKeyCode", 13, "text", "\r"));
+  }
+
+  /** Presses Tab, or Shift and Tab. */
+  public void tab(boolean backwards) {
+    press(Map.of("key", "Tab", "windowsVirtualKeyCode", 9, "modifiers", backwards ? 8 : 0));
+  }
+
+  private void press(Map<String, Object> key) {
+    for (String type : List.of("keyDown", "keyUp")) {
+      Map<String, Object> event = new HashMap<>(key);
+      event.put("type", type);
+      call("Input.dispatchKeyEvent", event);
+    }
   }
 
   /** Returns the whole page as a PNG. */

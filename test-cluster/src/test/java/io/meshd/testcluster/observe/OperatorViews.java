@@ -104,7 +104,8 @@ final class OperatorViews implements AutoCloseable {
             key(finding),
             finding.path("Text").asText(),
             more > 0 ? " (and " + more + " more like it)" : "",
-            finding.has("Fix") ? "Fix: " + finding.path("Fix").asText() : "");
+            finding.has("Fix") ? "Fix: " + finding.path("Fix").asText() : "")
+        .replaceAll("`([^`]+)`", "$1");
   }
 
   /** Waits until doctor, monitor and the metrics have these findings too. */

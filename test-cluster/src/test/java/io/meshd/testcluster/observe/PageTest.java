@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -38,6 +39,12 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 public class PageTest {
   private static final String HOSTILE = "<img src=x onerror=document.title='owned'>";
+  private static final String FOCUSED = "document.activeElement";
+
+  /** Whether the focused element begins between the header and the window's lower edge. */
+  private static final String FOCUS_IN_SIGHT =
+      "{ const top = document.activeElement.getBoundingClientRect().top; top >= document.querySelector('header').offsetHeight && top < innerHeight - 20 }";
+
   private static final String PICTURES = System.getProperty("meshd.pictures", "");
 
   private final Cluster cluster = Cluster.shared(PageTest.class);
@@ -198,6 +205,72 @@ public class PageTest {
         "io.meshd.port.8081.floating-ip=10.99.0.50,10.97.0.1");
     awaitValue("/10.99.0.50:8081.tcp .held by n[123]/.test(" + text("#services") + ")", "true");
     awaitValue(text("#problems") + ".includes('10.97.0.1')", "true");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE - 3)
+  void manyProblemsAreReadableOnAPhoneAndWithTheKeyboard() throws IOException {
+    String web = "#service-" + id("web");
+    browser.value("document.querySelector(\"#map a[href='" + web + "']\").focus()");
+    String[] waiting = IntStream.range(0, 6).mapToObj(i -> "waiting" + i).toArray(String[]::new);
+    for (String name : waiting) {
+      services.startIdle(name, "--constraint", "node.hostname==none");
+    }
+    awaitValue("document.querySelectorAll('#problems [data-subject*=waiting]').length", "6");
+    assertEquals(web, browser.value(FOCUSED + ".getAttribute('href')"), "the map was redrawn");
+
+    String first = "#problems [data-subject='service/waiting0']";
+    assertEquals("service waiting0, reported by n1", browser.value(text(first + " .where")));
+    assertEquals("node.hostname==none", browser.value(text(first + " code")));
+    assertFalse(browser.value(text("#findings")).contains("`"));
+    for (int width : new int[] {1300, 390}) {
+      for (boolean dark : new boolean[] {false, true}) {
+        browser.size(width, 800, dark);
+        awaitValue("document.documentElement.scrollWidth", Integer.toString(width));
+        browser.value("scrollTo({top: 0, behavior: 'instant'})");
+        savePicture("problems-" + width + (dark ? "-dark" : "-light"));
+      }
+    }
+    String block = "#service-" + id("waiting5");
+    awaitValue("document.querySelector('" + block + " tbody th').clientWidth > 100", "true");
+
+    String shown = "document.querySelectorAll('#problems li:not([hidden])').length";
+    assertEquals("5", browser.value(shown));
+    assertTrue(browser.value(text("#problems button")).matches("Show \\d+ more"));
+    browser.value("document.querySelector('#problems button').focus()");
+    browser.enter();
+    awaitValue(shown + " > 5", "true");
+    assertEquals(
+        "6",
+        browser.value(
+            "[...document.querySelectorAll('#problems a')].indexOf(" + FOCUSED + ") + 1"));
+
+    browser.value("document.querySelector('" + block + "').open = false");
+    browser.value("document.querySelector(\"#problems a[href='" + block + "']\").focus()");
+    browser.enter();
+    awaitValue(FOCUSED + ".matches('" + block + "[open]')", "true");
+    awaitValue(
+        "Math.round("
+            + FOCUSED
+            + ".getBoundingClientRect().top - document.querySelector('header').offsetHeight)",
+        "8");
+    for (int i = 0; i < 4; i++) {
+      browser.tab(true);
+      awaitValue(FOCUS_IN_SIGHT, "true");
+    }
+
+    browser.value("scrollTo({top: 0, behavior: 'instant'})");
+    browser.type("/web.2");
+    browser.enter();
+    awaitValue(FOCUSED + ".matches('" + web + "[open] summary')", "true");
+    awaitValue(FOCUS_IN_SIGHT, "true");
+    browser.value(
+        "{ const s = document.querySelector('#search'); s.value = ''; s.dispatchEvent(new Event('input')) }");
+    services.remove(waiting);
+    awaitValue("document.querySelectorAll('.service').length", "2");
+    assertEquals("true", browser.value(FOCUSED + ".matches('" + web + " summary')"));
+    browser.size(1300, 900, false);
+    assertEquals(List.of(), browser.complaints());
   }
 
   @Test

@@ -40,6 +40,7 @@ public final class DashboardRoutes {
           "icon.svg",
           "page.js",
           "dom.js",
+          "focus.js",
           "glance.js",
           "layout.js",
           "lists.js",

@@ -23,7 +23,6 @@ export function drawn(name, attributes = {}, text = '') {
 export function keyed(parent, items, keyOf, create, update) {
   const old = new Map([...parent.children].map((child) => [child.dataset.key, child]));
   const kept = new Set();
-  let at = parent.firstElementChild;
   for (const item of items) {
     const key = keyOf(item);
     const child = old.get(key) ?? create(item);
@@ -31,11 +30,15 @@ export function keyed(parent, items, keyOf, create, update) {
     child.dataset.key = key;
     kept.add(child);
     update(child, item);
-    if (child === at) at = at.nextElementSibling;
-    else parent.insertBefore(child, at);
   }
+  // Removing comes first, so that the children behind a removed one need not move.
   for (const child of [...parent.children]) {
     if (!kept.has(child)) child.remove();
+  }
+  let at = parent.firstElementChild;
+  for (const child of kept) {
+    if (child === at) at = at.nextElementSibling;
+    else parent.insertBefore(child, at);
   }
 }
 
@@ -56,6 +59,13 @@ export function rows(body, items, keyOf, cellsOf) {
 /** Sets a text only if it differs, so that a selection stays and screen readers keep quiet. */
 export function say(made, text) {
   if (made.textContent !== text) made.textContent = text;
+}
+
+/** Sets a text in which `backticks` mark code. */
+export function sayWithCode(made, text) {
+  if (made.said === text) return;
+  made.said = text;
+  made.replaceChildren(...text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? element('code', '', part) : part)));
 }
 
 /** A cell with a number. */

@@ -1,6 +1,6 @@
 // The summary at the top of the dashboard: totals and the daemon's findings.
 
-import { element, keyed, say } from './dom.js';
+import { element, keyed, say, sayWithCode } from './dom.js';
 import { sum } from './rates.js';
 import { bytesPerSecond, count, gradeOf, isMeasured, perSecond } from './words.js';
 
@@ -34,21 +34,33 @@ export function glance(list, overview, rates) {
   });
 }
 
-/** Lists findings in the daemon's order, each with its fix and a link to its subject. */
+/** A longer list of findings shows the others on request. */
+export const FIRST_FINDINGS = 5;
+
+/** Lists findings in the daemon's order: a link to the subject, the text and the fix. */
 export function findings(section, all, overview) {
   const places = new Map(overview.Services.map((service) => [`service/${service.Name}`, `service-${service.ID}`]));
-  const sections = { node: 'nodes', network: 'networks' };
+  const sections = { service: 'services', stack: 'services', address: 'services', network: 'networks' };
+  const more = section.querySelector('button');
+  const expanded = more.getAttribute('aria-expanded') === 'true';
   section.hidden = all.length === 0;
+  more.hidden = all.length <= FIRST_FINDINGS;
+  say(more, expanded ? `Show only the first ${FIRST_FINDINGS}` : `Show ${all.length - FIRST_FINDINGS} more`);
+  const shown = new Set(expanded ? all : all.slice(0, FIRST_FINDINGS));
   keyed(section.querySelector('ul'), all, (one) => `${one.Node} ${one.Code} ${one.Subject} ${one.Text}`, (one) => {
     const item = element('li');
     Object.assign(item.dataset, { code: one.Code, subject: one.Subject });
-    item.append(element('span', 'where', `${one.Node} ${one.Check}`), ' ', element('a'), element('p', 'fix'));
+    const subject = one.Subject || `node/${one.Node}`;
+    const where = element('p', 'where');
+    where.append(element('a', '', subject.replace('/', ' ')), subject === `node/${one.Node}` ? '' : `, reported by ${one.Node}`);
+    item.append(where, element('p'), element('p', 'fix'));
     return item;
   }, (item, one) => {
     item.className = one.Result === 'note' ? 'note' : gradeOf(one);
-    const [, link, fix] = item.children;
-    link.href = `#${places.get(one.Subject) ?? sections[one.Subject.split('/')[0]] ?? 'services'}`;
-    say(link, one.Count > 1 ? `${one.Text} (and ${one.Count - 1} more like it)` : one.Text);
-    say(fix, one.Fix ? `Fix: ${one.Fix}` : '');
+    item.hidden = !shown.has(one);
+    const [where, text, fix] = item.children;
+    where.firstElementChild.href = `#${places.get(one.Subject) ?? sections[one.Subject.split('/')[0]] ?? 'nodes'}`;
+    sayWithCode(text, one.Count > 1 ? `${one.Text} (and ${one.Count - 1} more like it)` : one.Text);
+    sayWithCode(fix, one.Fix ? `Fix: ${one.Fix}` : '');
   });
 }

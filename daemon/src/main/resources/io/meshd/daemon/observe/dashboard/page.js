@@ -1,7 +1,8 @@
 // Polls the overview every two seconds while the tab is visible, and renders each section.
 
 import { say } from './dom.js';
-import { findings, glance, isProblem } from './glance.js';
+import { focusOn, keepingFocus } from './focus.js';
+import { FIRST_FINDINGS, findings, glance, isProblem } from './glance.js';
 import { denied, drops, events, networks, nodes } from './lists.js';
 import { map } from './map.js';
 import { Rates } from './rates.js';
@@ -99,7 +100,9 @@ function tell(text, bad) {
   find('#status').className = bad ? 'bad' : '';
 }
 
-function show() {
+const show = () => keepingFocus(render);
+
+function render() {
   const old = whyOld().replace(/\.$/, '');
   if (!last) {
     tell(`${old}.`, true);
@@ -181,18 +184,49 @@ function search(text) {
   for (const service of opened) service.open = true;
 }
 
-find('#search').addEventListener('input', (event) => search(event.target.value));
+/** Nodes, networks and services come first, because the other lists only mention them. */
+const HITS = ['#nothing', '#nodes tbody tr', '#networks tbody tr', '.service summary', 'main tbody tr, #events li, #map li'];
 
-// A click on a finding opens its section, and clears a search that hides it.
-find('#findings').addEventListener('click', (event) => {
-  const link = event.target.closest('a');
-  const place = link && document.getElementById(link.hash.slice(1));
-  if (!place) return;
+function firstHit() {
+  if (wanted.length === 0) return undefined;
+  return HITS.flatMap((hits) => [...document.querySelectorAll(hits)]).find((hit) => !hit.closest('[hidden]'));
+}
+
+find('#search').addEventListener('input', (event) => {
+  search(event.target.value);
+  const hit = firstHit();
+  (hit?.closest('section') ?? hit)?.scrollIntoView({ behavior: 'instant' });
+});
+
+find('#search').addEventListener('keydown', (event) => {
+  const hit = event.key === 'Enter' && firstHit();
+  if (!hit) return;
+  event.preventDefault(); // the key would otherwise close the service that it has just reached
+  focusOn(hit);
+});
+
+for (const more of document.querySelectorAll('#findings button')) {
+  more.addEventListener('click', () => {
+    more.setAttribute('aria-expanded', more.getAttribute('aria-expanded') !== 'true');
+    show();
+    // The keyboard continues with the findings that have appeared.
+    const next = more.parentElement.querySelectorAll('li:not([hidden]) a')[FIRST_FINDINGS];
+    if (next) focusOn(next);
+    else more.scrollIntoView({ block: 'nearest', behavior: 'instant' });
+  });
+}
+
+// A link opens its service, and clears a search that hides its target.
+find('#main').addEventListener('click', (event) => {
+  const href = event.target.closest('a')?.getAttribute('href');
+  const place = href && document.getElementById(href.slice(1));
+  if (!place || event.defaultPrevented) return;
   if (place.hidden || place.closest('[hidden]')) {
     find('#search').value = '';
     search('');
   }
   if (place.matches('details')) place.open = true;
+  place.tabIndex = -1; // so that the browser moves the focus there
 });
 
 document.addEventListener('keydown', (event) => {
