@@ -264,6 +264,14 @@ final class Replicas {
       Gap.Kind waiting = before == null ? Gap.Kind.FIRST_START : Gap.Kind.STARTING;
       return new Gap(waiting, time(task.createdAt()), describe(task));
     }
+    NodeRecord former = before == null ? null : state.nodes().get(before.nodeId());
+    if (before != null && former != null && former.lost() && !before.status().state().terminal()) {
+      return new Gap(
+          Gap.Kind.FAILED,
+          changed,
+          "its task on %s was lost with that node, and %s"
+              .formatted(former.hostname(), describe(task)));
+    }
     if (task.nodeId().isEmpty()) {
       Gap.Kind waiting = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;
       return new Gap(

@@ -162,6 +162,21 @@ class ServiceConditionTest {
   }
 
   @Test
+  void outageByLostNodeLastsWhileTheSuccessorStarts() {
+    create(published(1));
+    sim.run(Duration.ofHours(1));
+    String node = sim.running().getFirst().nodeId();
+    sim.stuck = task -> true;
+    sim.cluster.done(new Command.SetNodeStatus(sim.at(), node, NodeState.DOWN, null));
+    for (int second = 1; second <= 15; second++) {
+      assertEquals("0/1 down", after(1), "second " + second);
+    }
+    assertReason("was lost with that node");
+    sim.stuck = task -> task.nodeId().equals(node);
+    assertEquals("1/1", after(10));
+  }
+
+  @Test
   void replicaThatFitsNowhereIsMissing() {
     create(with(published(4), "/TaskTemplate/Placement", "{'MaxReplicas': 1}"));
 

@@ -133,7 +133,11 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
             slot.fix() + "; " + tasks + " shows each task's error");
       }
     } else if (lacksAllTasks(condition)) {
-      notes.note(FindingCode.SERVICE_STARTING, shortage(condition), null);
+      notes.note(
+          FindingCode.SERVICE_STARTING,
+          "service %s is unavailable, with 0 of %d tasks ready: %s"
+              .formatted(name, condition.desired(), condition.reason()),
+          null);
     }
     String logs = "see `meshctl service logs %s` and %s".formatted(name, tasks);
     ServiceCondition.Restarts restarts = condition.restarts();
