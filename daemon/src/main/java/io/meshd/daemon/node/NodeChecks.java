@@ -23,11 +23,13 @@ import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StateSizeCheck;
 import io.meshd.daemon.observe.doctor.engine.ComposeContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.CutOffContainerCheck;
+import io.meshd.daemon.observe.doctor.engine.EngineBridgeCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineUsageCheck;
 import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
 import io.meshd.daemon.observe.doctor.engine.OverlayDefaultsCheck;
 import io.meshd.daemon.observe.doctor.engine.PausedContainerCheck;
+import io.meshd.daemon.observe.doctor.engine.StoppedEngineCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.firewall.FloatingPortCheck;
@@ -69,7 +71,9 @@ import io.meshd.daemon.observe.doctor.traffic.SubnetCheck;
 import io.meshd.daemon.observe.doctor.traffic.VirtualIpCheck;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.view.NodeContainers;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.plugin.NetworkPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.sys.thread.ControlLoop;
@@ -121,7 +125,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("access", new NodeAccessCheck(here, engine, firewall));
     doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
     doctor.add("servers", new TaskConflictCheck(here.nodeId(), node.conflicts()));
-    doctor.add("engine", new EngineCheck(here, engine));
+    doctor.add("engine", new EngineCheck(engine));
     doctor.add("engine", new ComposeContainerCheck(here, engine));
     doctor.add("engine", new OverlayDefaultsCheck(state));
     doctor.add("connections", new ConnectionCheck(node::counters));
@@ -183,7 +187,16 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("traffic", new VirtualIpCheck(node.live(), forwarding.dataplane()));
     doctor.add("ports", new HostPortCheck(state, here.nodeId()));
     doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
-    doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
+    NetworkPlugin plugin = node.tasks().plugin();
+    doctor.add(
+        "engine",
+        new StoppedEngineCheck(
+            node.tasks().engine(),
+            plugin.hasEngine(),
+            plugin.engineMarker(),
+            () -> NodeContainers.anyOn(here.nodeId(), state)));
+    doctor.add("egress", new EngineBridgeCheck(plugin.engineBridges()));
+    doctor.add("engine", new CutOffContainerCheck(plugin.cutOffContainers()));
     doctor.add("disk", new DiskSpaceCheck(node.disks().last()));
     doctor.add("log", new LogCheck());
     doctor.add("loops", new LoopCheck(ControlLoop.all()));

@@ -528,6 +528,12 @@ class ContainerTasksTest {
         "n1 has the tasks of both",
         () ->
             services.running("web").stream().map(Task::node).toList().equals(List.of("n1", "n1")));
+    awaitTrue(
+        "the list of findings has the stopped Engine",
+        () ->
+            cluster
+                .meshctl(List.of("monitor", "--once"))
+                .contains("the Docker Engine is not running"));
     String incomplete = cluster.meshctl("n1", "service", "logs", "web").err();
     assertTrue(incomplete.contains("the log stream from node n2 was interrupted"), incomplete);
     assertTrue(stock.on("n2", "images").err().contains("this needs a Docker Engine"));

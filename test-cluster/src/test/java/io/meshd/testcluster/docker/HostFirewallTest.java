@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -187,6 +189,46 @@ class HostFirewallTest {
       cluster.sh(
           "n1",
           (nftables ? "nft -f" : "iptables-restore") + " /run/nat.rules && rm /run/nat.rules");
+    }
+  }
+
+  /** The list of findings has them, which needs no probe; doctor shows that list too. */
+  @Test
+  void changedBridgeOfTheEngineIsAnErrorUntilTheFixIsRun() {
+    cluster
+        .engine("n1", "network create -o com.docker.network.bridge.name=own0 own".split(" ", -1))
+        .orFail();
+    cluster
+        .engine("n1", "run -d --name bridged --network own busybox sleep 1000".split(" ", -1))
+        .orFail();
+    String subnet = "$(ip -4 route show dev own0 | cut -d' ' -f1)";
+    NodeApi manager = new NodeApi(cluster.state(), "n1");
+    Supplier<List<String>> fixes =
+        () ->
+            manager
+                .get("/mesh/v1/overview")
+                .path("Findings")
+                .valueStream()
+                .filter(one -> one.path("Code").asText().equals("egress_broken"))
+                .map(one -> one.path("Fix").asText().split("`", -1)[1])
+                .toList();
+    try {
+      for (String fault :
+          List.of(
+              "ip route del " + subnet, "ip link set own0 down", "ip -4 address flush dev own0")) {
+        cluster.sh("n1", fault);
+        cluster.sh("n1", await(fault).until(fixes::get, found -> found.size() == 1).getFirst());
+        await("the repair").until(fixes::get, List::isEmpty);
+      }
+      await("egress")
+          .until(
+              () ->
+                  cluster
+                      .engine("n1", "exec", "bridged", "ping", "-c1", "-W1", Cluster.outside())
+                      .ok());
+    } finally {
+      cluster.engine("n1", "rm", "-f", "bridged").orFail();
+      cluster.engine("n1", "network", "rm", "own").orFail();
     }
   }
 

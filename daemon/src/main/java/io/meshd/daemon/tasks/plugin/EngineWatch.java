@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.BridgeDevices;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -9,6 +10,7 @@ import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.plugin.ContainerNames.Shown;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -43,6 +45,7 @@ final class EngineWatch implements AutoCloseable {
   private final WaitingContainers waiting;
   private final EgressNetwork.DeviceListener egressDevice;
   private final Consumer<Set<String>> bridgeDevices;
+  private final Path marker;
   private final EngineEvents events;
   private final ControlLoop comparing =
       new ControlLoop("engine-look", "reconcile the Docker Engine's networks", this::look)
@@ -50,6 +53,7 @@ final class EngineWatch implements AutoCloseable {
           .neverStuck();
 
   private volatile boolean present;
+  private volatile JsonNode bridges = MissingNode.getInstance();
 
   /** Whether the Engine has told its data directory since it was last away. */
   private volatile boolean rootKnown;
@@ -64,7 +68,9 @@ final class EngineWatch implements AutoCloseable {
       HostsFiles hostsFiles,
       WaitingContainers waiting,
       EgressNetwork.DeviceListener egressDevice,
-      Consumer<Set<String>> bridgeDevices) {
+      Consumer<Set<String>> bridgeDevices,
+      Path marker) {
+    this.marker = marker;
     this.bridgeDevices = bridgeDevices;
     this.egressDevice = egressDevice;
     this.engine = engine;
@@ -86,6 +92,14 @@ final class EngineWatch implements AutoCloseable {
 
   void wake() {
     comparing.wake();
+  }
+
+  boolean isPresent() {
+    return present;
+  }
+
+  JsonNode bridges() {
+    return present ? bridges : MissingNode.getInstance();
   }
 
   /** Notes an error that the plugin returned: dockerd may have failed to start a container then. */
@@ -118,6 +132,7 @@ final class EngineWatch implements AutoCloseable {
     if (now && !present) {
       LOG.info("connected to the Docker Engine");
       missedStarts.repeat();
+      bridges = MissingNode.getInstance();
       rootKnown = false;
     }
     if (now != present) {
@@ -133,10 +148,12 @@ final class EngineWatch implements AutoCloseable {
     if (!present) {
       return;
     }
+    mark();
     overlays.awaitState();
     try {
       readInfo();
-      bridgeDevices.accept(BridgeDevices.in(engine.document(BridgeDevices.LIST)));
+      bridges = engine.document(BridgeDevices.LIST);
+      bridgeDevices.accept(BridgeDevices.in(bridges));
       String device = new EgressNetwork(engine).review(overlays.state());
       try {
         egressDevice.onDevice(device);
@@ -147,6 +164,16 @@ final class EngineWatch implements AutoCloseable {
       }
     } catch (ApiException e) {
       throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private void mark() {
+    try {
+      if (!Files.exists(marker)) {
+        DurableFiles.write(marker, new byte[0]);
+      }
+    } catch (IOException e) {
+      LOG.debug("cannot create {}: {}", marker, e.toString()); // the next round tries again
     }
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.plugin;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.dns.NodeNames;
@@ -15,6 +16,7 @@ import io.meshd.daemon.tasks.plugin.PluginMessages.PoolRequest;
 import io.meshd.daemon.tasks.plugin.PluginMessages.Reference;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ public final class NetworkPlugin implements AutoCloseable {
 
   private final Path socket;
   private final Path leftFile;
+  private final Path engineMarker;
   private final PluginServer server;
   private final Bindings bindings;
   private final IpamDriver addresses;
@@ -73,6 +76,7 @@ public final class NetworkPlugin implements AutoCloseable {
       throws IOException {
     this.socket = locations.plugin();
     this.leftFile = locations.file().resolveSibling(DeferredLeaveCleanup.FILE);
+    this.engineMarker = locations.file().resolveSibling("has-engine");
     this.taps = taps;
     Engine engine = new Engine(locations.engine(), locations.api());
     ClusterCalls cluster = new ClusterCalls(locations.api());
@@ -109,7 +113,8 @@ public final class NetworkPlugin implements AutoCloseable {
             hostsFiles,
             waiting,
             egressDevice,
-            bridgeDevices);
+            bridgeDevices,
+            engineMarker);
     released = new ReleasedEndpoints(engine, bindings, states, cluster, watch::wake);
     server = new PluginServer(watch::refused);
     AdoptedNetworkDriver swarmDriver =
@@ -181,6 +186,21 @@ public final class NetworkPlugin implements AutoCloseable {
     swarm.start();
   }
 
+  /** Whether the Engine's events arrive. */
+  public boolean hasEngine() {
+    return watch.isPresent();
+  }
+
+  /** An empty file that records that this node has had an Engine. */
+  public Path engineMarker() {
+    return engineMarker;
+  }
+
+  /** The Engine's bridge networks when it was last asked; none while it is away. */
+  public JsonNode engineBridges() {
+    return watch.bridges();
+  }
+
   public List<CutOffContainer> cutOffContainers() {
     return released.cutOff();
   }
@@ -214,6 +234,7 @@ public final class NetworkPlugin implements AutoCloseable {
     }
     errors.attempt(bindings::forget);
     errors.attempt(managed::forget);
+    errors.attempt(() -> Files.deleteIfExists(engineMarker));
     errors.throwIfAny();
   }
 

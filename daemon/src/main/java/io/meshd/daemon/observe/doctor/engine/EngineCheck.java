@@ -7,9 +7,7 @@ import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.firewall.SourceNat;
 import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.observe.doctor.check.Check;
-import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
-import io.meshd.daemon.state.view.NodeContainers;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,13 +16,13 @@ import java.time.Duration;
 import java.util.List;
 
 /** Checks that the node's Docker Engine responds and has its NAT rules, if the node has one. */
-public record EngineCheck(ExaminedNode here, Engine engine) implements Check {
+public record EngineCheck(Engine engine) implements Check {
   static final Path CONFIG = Path.of("/etc/docker/daemon.json");
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
   @Override
   public void run(Notes notes) throws IOException, InterruptedException {
-    judge(engine, NodeContainers.anyOn(here.nodeId(), here.state()), LIMIT, notes);
+    judge(engine, LIMIT, notes);
     if (namesResolver()) {
       notes.note(
           FindingCode.ENGINE_DNS_SETTING,
@@ -45,10 +43,11 @@ public record EngineCheck(ExaminedNode here, Engine engine) implements Check {
 
   /** Returns false if the Engine is not running, and blocks if it hangs. */
   private static boolean ping(Engine engine) throws IOException {
-    if (engine.answers()) {
-      engine.call("GET", null, "/_ping", null).close();
+    if (!engine.answers()) {
+      return false;
     }
-    return !engine.isDown();
+    engine.call("GET", null, "/_ping", null).close();
+    return true;
   }
 
   /** The default bridge stands for all: its option is off if the Engine manages no rules. */
@@ -62,8 +61,8 @@ public record EngineCheck(ExaminedNode here, Engine engine) implements Check {
     return subnet.contains(".") && SourceNat.isMissing(subnet);
   }
 
-  /** {@code hasContainers} tells a node without an Engine from one whose Engine was stopped. */
-  static void judge(Engine engine, boolean hasContainers, Duration limit, Notes notes)
+  /** {@link StoppedEngineCheck} reports an Engine that is not running. */
+  static void judge(Engine engine, Duration limit, Notes notes)
       throws IOException, InterruptedException {
     var response = NodeRequests.ask(List.of(engine), limit, EngineCheck::ping).getFirst();
     Boolean running = response.answer();
@@ -73,29 +72,14 @@ public record EngineCheck(ExaminedNode here, Engine engine) implements Check {
           "the Docker Engine does not respond, so containers cannot start or stop on this node: "
               + response.failure(),
           "see `journalctl -u docker`, and restart Docker if it hangs");
-    } else if (hasContainers && !engine.answers()) {
-      notes.error(
-          FindingCode.ENGINE_STOPPED,
-          "the Docker Engine is not running, but this node has containers: those that still run"
-              + " have no external DNS, and none can start or stop",
-          "start it (`systemctl start docker`)");
-    } else if (!running) {
-      notes.warning(
-          FindingCode.ENGINE_STOPPED,
-          "the Docker Engine's socket exists, but the Engine is not running: containers"
-              + " cannot start on this node",
-          "start it (`systemctl start docker`), or delete its socket if this node should"
-              + " not run Docker");
-    } else if (engine.answers() && lacksNat(engine)) {
+    } else if (running && lacksNat(engine)) {
       notes.error(
           FindingCode.ENGINE_NAT_MISSING,
           "the Docker Engine's NAT rules are missing, so containers on its bridges have no egress",
           "restart Docker, which restores its rules, and keep the firewall from flushing them");
-    } else {
-      notes.ok("the Docker Engine is running, or this node has none");
-      if (engine.answers()) {
-        checkLabels(engine, notes);
-      }
+    } else if (running) {
+      notes.ok("the Docker Engine is running");
+      checkLabels(engine, notes);
     }
   }
 
