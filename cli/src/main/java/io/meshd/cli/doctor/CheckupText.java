@@ -9,14 +9,13 @@ import io.meshd.cli.format.HumanText;
 import io.meshd.cli.format.Listing;
 import io.meshd.cli.format.Row;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Formats doctor results: groups of findings by severity, each with its fix, then a summary line.
+ * Formats doctor results: groups of findings, causes first, each with its fix, then a summary line.
  */
 public final class CheckupText {
   private static final int NODES_SHOWN = 3;
@@ -26,14 +25,27 @@ public final class CheckupText {
 
   private CheckupText() {}
 
-  /** Returns the text; {@code all} includes checks that found nothing wrong. */
+  /** Returns the text; {@code all} includes consequences, and checks that found nothing wrong. */
   static String of(Checkup checkup, boolean all) {
+    FindingCauses causes = new FindingCauses(checkup.findings());
     List<Finding> shown =
         checkup.findings().stream()
-            .filter(finding -> all || finding.result() != Result.OK)
-            .sorted(Comparator.comparing(Finding::result).reversed())
+            .filter(one -> all || (one.result() != Result.OK && !causes.isConsequence(one)))
+            .sorted(FindingCauses.ORDER)
+            .toList();
+    List<String> omitted =
+        checkup.findings().stream()
+            .filter(one -> !all && causes.isConsequence(one))
+            .map(Finding::check)
+            .distinct()
+            .sorted()
             .toList();
     String table = shown.isEmpty() ? "" : table(shown) + "\n";
+    if (!omitted.isEmpty()) {
+      table +=
+          "Omitted as consequences: findings of %s (--all shows them)\n"
+              .formatted(String.join(", ", omitted));
+    }
     return table + summary(checkup, FindingGroups.of(shown)) + "\n";
   }
 

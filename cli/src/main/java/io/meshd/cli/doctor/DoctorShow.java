@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 public final class DoctorShow extends CliCommand {
   @Option(
       names = {"-a", "--all"},
-      description = "Show all checks, including those that passed")
+      description =
+          "Show all checks, including those that passed or only follow from another problem")
   boolean all;
 
   @Mixin InspectFlags flags = new InspectFlags();

@@ -17,6 +17,7 @@ public enum FindingCode implements ApiEnum {
   NODE_FLAPPING("A node has stopped responding three times within an hour"),
   SOURCE_PORTS_EXHAUSTED("A node has no free source port for connections to another node"),
   NODE_MISSING("A node is missing from its own copy of the cluster state"),
+  NODE_REMOVED("The managers refuse a node, because it is no longer a member"),
   PEER_UNRESPONSIVE("A node accepts connections, but its meshd is overloaded or hangs"),
   CONTROL_UNREACHABLE("Requests to another node's control port fail"),
   GOSSIP_UNREACHABLE("Another node's gossip port does not respond"),

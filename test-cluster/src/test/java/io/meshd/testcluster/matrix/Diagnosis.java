@@ -22,7 +22,7 @@ record Diagnosis(String observation, String checks, String falseCause) {
   /** For a fault of the node itself, for which no firewall may be blamed. */
   static Diagnosis ofNode(String observation, String checks) {
     return new Diagnosis(
-        observation, checks, "fix: allow |a bug in meshd|n\\d (clock|disk|engine):");
+        observation, checks, "(fix:|if it is,) allow |a bug in meshd|n\\d (clock|disk|engine):");
   }
 
   /** For a fault of the network, for which no node's load may be blamed. */

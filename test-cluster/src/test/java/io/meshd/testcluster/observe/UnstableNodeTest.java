@@ -70,7 +70,7 @@ class UnstableNodeTest {
     String said = cluster.meshctl("n3", "doctor", "--local").out();
     cluster.sh("n3", "echo " + before + " >" + range);
     assertTrue(said.contains("no free ephemeral port"), said);
-    assertFalse(said.matches("(?s).*(fix: allow|firewall rejects|INPUT chain).*"), said);
+    assertFalse(said.matches("(?s).*(allow (TCP|UDP)|firewall rejects|INPUT chain).*"), said);
   }
 
   @Test

@@ -119,7 +119,8 @@ public final class LinkTrends {
                   .error(
                       FindingCode.GOSSIP_UNREACHABLE,
                       ExaminedNode.label(peer) + " does not respond to gossip",
-                      GossipCheck.fix(gossipPort));
+                      "run `meshctl doctor`, which finds the cause; firewalls must "
+                          + GossipCheck.fix(gossipPort));
           case SILENT ->
               notes
                   .of("vxlan")

@@ -49,7 +49,10 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
             ? "no manager responds that knows a leader: the swarm has lost its quorum, or this node cannot reach it"
             : "this manager knows no leader: the swarm has lost its quorum, or this manager cannot take part in it",
         "more than half of the managers must be running, unlocked, able to write to their disks,"
-            + " and connected; run `meshctl doctor --local` on each");
+            + " and connected; run `meshctl doctor --local` on each"
+            + (worker
+                ? ""
+                : "; only if half of them or more are lost for good, run `meshctl swarm init --force-new-cluster` on one that is left"));
   }
 
   /** Blocks for some seconds if it is true. */

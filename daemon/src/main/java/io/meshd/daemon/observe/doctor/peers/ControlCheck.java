@@ -82,12 +82,19 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
       }
     }
     Set<NodeRecord> slow = TcpProbe.accepting(late, ControlCheck::portOf, links);
+    // A single refusal may come from a node whose state is old.
+    boolean member = peers.stream().anyMatch(node -> node.manager() && !silent.containsKey(node));
     silent.forEach(
         (node, failed) -> {
           ControlFailure cause = ControlFailure.of(failed, slow.contains(node));
           String text = cause.observation(node) + ": " + failed.failure();
           if (EphemeralPorts.lackedFor(failed.error())) {
             EphemeralPorts.report(node, notes);
+          } else if (cause == ControlFailure.REMOVED && node.manager() && !member) {
+            notes.error(
+                FindingCode.NODE_REMOVED,
+                "this node is no longer a member of the swarm: the managers refuse its requests",
+                cause.fix(node, ""));
           } else if (cause == ControlFailure.HUNG) {
             notes.about(node).warning(FindingCode.PEER_UNRESPONSIVE, text, cause.fix(node, own));
           } else {

@@ -71,10 +71,10 @@ public enum ControlFailure {
       case OTHER_NODE ->
           "if that machine has joined again, remove its old entry: " + NodeWords.removal(node);
       case REMOVED ->
-          "if you have removed %s, run `meshctl swarm leave --force` there, and let it join again; its other findings about the swarm are consequences"
+          "if you have removed %s, run `meshctl swarm leave --force` there, and let it join again"
               .formatted(from.isEmpty() ? "this node" : from);
       case SILENT ->
-          "allow TCP %d from %s to %s, and check that the node is up"
+          "check that the node is up and connected; if it is, allow TCP %d from %s to %s"
               .formatted(ControlCheck.portOf(node), from, node.address());
     };
   }

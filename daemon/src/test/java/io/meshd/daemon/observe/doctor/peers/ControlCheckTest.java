@@ -90,7 +90,7 @@ class ControlCheckTest {
     }
     Finding closed = findingAboutSilent(onLoopback(port));
     assertEquals(Result.ERROR, closed.result());
-    assertTrue(String.valueOf(closed.mend()).startsWith("allow TCP " + port + " from"));
+    assertTrue(String.valueOf(closed.mend()).contains("if it is, allow TCP " + port + " from"));
   }
 
   @Test
@@ -103,9 +103,25 @@ class ControlCheckTest {
     assertFalse(
         ControlCheck.judge(
             false, nodes(1), new SharedClocks(refusing), "192.0.2.1", RoundTrip.NONE, notes));
+    assertEquals("node_removed", notes.findings().getFirst().code());
     String fix = String.valueOf(notes.findings().getFirst().mend());
     assertTrue(
-        fix.startsWith("if you have removed 192.0.2.1, run `meshctl swarm leave --force`"), fix);
+        fix.startsWith("if you have removed this node, run `meshctl swarm leave --force`"), fix);
+  }
+
+  @Test
+  void nodeThatAManagerAcceptsIsNotRemoved() throws Exception {
+    Notes notes = new Notes("n3", "control");
+    Clocks clocks =
+        (node, _) -> {
+          if (node.manager()) {
+            return new Checkups.Time(0, "192.0.2.1", "", false);
+          }
+          throw new ApiException(403, RemovedNodeException.refusalOf("id"));
+        };
+    assertFalse(ControlCheck.judge(false, nodes(2), clocks, "192.0.2.1", RoundTrip.NONE, notes));
+    assertEquals(
+        List.of("control_unreachable"), notes.findings().stream().map(Finding::code).toList());
   }
 
   /** No node answers a manager without a certificate, which looks like a firewall. */
