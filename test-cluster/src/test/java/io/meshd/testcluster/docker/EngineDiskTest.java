@@ -21,7 +21,7 @@ final class EngineDiskTest {
           mount -t tmpfs -o size=16m tmpfs %1$s
           docker run --name noisy --network none -v rows:/rows busybox sh -c \\
             'head -c 2000000 /dev/zero | tee /rows/a /layer | tr "\\0" x' >/dev/null
-          fallocate -l $(($(df -B1 --output=avail %1$s | tail -1) - 1000000)) %1$s/ballast
+          head -c 16M /dev/zero >%1$s/ballast || truncate -s -1000000 %1$s/ballast
           """
               .formatted(containers));
       String metrics = "curl -s --unix-socket /run/meshd/meshd.sock http://localhost/metrics";
@@ -41,7 +41,7 @@ final class EngineDiskTest {
       // job.
       cluster.sh(
           "n2",
-          "fallocate -l $(df -B1 --output=avail %1$s | tail -1) %1$s/rest".formatted(containers));
+          "! head -c 2M /dev/zero >%s/rest".formatted(containers));
       String root = cluster.engine("n1", "info", "-f", "{{.DockerRootDir}}").orFail().strip();
       cluster.sh(
           "n1",

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -30,7 +29,8 @@ class SmallDisksTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final List<String> NODES = List.of("n1", "n2");
   private static final String REGISTRY = "10.99.0.254:5000";
-  private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
+  private static final int DISK_MIB = 320;
+private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
 
   private final Cluster cluster =
       Cluster.up(SmallDisksTest.class, "--docker", "--nodes", "2", "--flags", "--image-min-age 1s");
@@ -62,8 +62,7 @@ class SmallDisksTest {
           cluster.script("stop", "--docker", node).orFail();
           cluster.sh(
               node,
-              "cd %s; mount -t tmpfs -o size=320m disk $PWD; cp containerd.toml $PWD"
-                  .formatted(disk(node)));
+              "cd %s; mount -t tmpfs -o size=%dm disk $PWD && cp containerd.toml $PWD".formatted(disk(node), DISK_MIB));
           cluster.sh(
               node,
               "mkdir -p /etc/containerd; echo 'root = \"%s/containerd\"' >/etc/containerd/config.toml"
@@ -138,8 +137,7 @@ class SmallDisksTest {
   private void fill(String node, int percent) {
     cluster.sh(
         node,
-        "cd %s; rm -f ballast; set -- $(df --output=size,used . | tail -1); fallocate -l $(($1 * %d / 100 - $2))k ballast"
-            .formatted(disk(node), percent));
+        "cd %s; rm -f ballast; fallocate -l $((%d - $(df -k --output=used . | tail -1)))k ballast".formatted(disk(node), DISK_MIB * 1024 * percent / 100));
   }
 
   @Test
@@ -223,7 +221,7 @@ class SmallDisksTest {
   @Order(3)
   void releasesFillNoDisk() throws IOException {
     onBoth(node -> fill(node, 62));
-for (int release = 1; release <= RELEASES || has("n1", releases.getFirst()); release++) {
+    for (int release = 1; release <= RELEASES || has("n1", releases.getFirst()); release++) {
       releases.add(push("app", 8, "" + release));
       Path file = directory.resolve("stack.yml");
       Files.writeString(
@@ -235,10 +233,12 @@ for (int release = 1; release <= RELEASES || has("n1", releases.getFirst()); rel
       onBoth(node -> await().atMost(TIMEOUT).until(() -> usedPercent(node) <= 86));
     }
     assertFalse(has("n2", releases.getFirst()));
-assertTrue(has("n1", earlier(2)), "the cleanup ends when there is enough space");
-}
+    assertTrue(has("n1", earlier(2)), "the cleanup ends when there is enough space");
+  }
 
-private String earlier(int count) { return releases.get(releases.size() - 1 - count); }
+  private String earlier(int count) {
+    return releases.get(releases.size() - 1 - count);
+  }
 
   @Test
   @Order(4)
