@@ -20,7 +20,7 @@ final class DiskPressure {
   private DiskLevel level = DiskLevel.OK;
   private long confirmedNanos;
 
-  DiskLevel update(List<DiskSpace> disks, long nanos) {
+  DiskLevel update(List<DiskUsage> disks, long nanos) {
     DiskLevel exact = worst(disks, 1);
     DiskLevel near = worst(disks, SHARE);
     if (exact.compareTo(level) > 0) {
@@ -34,7 +34,7 @@ final class DiskPressure {
     return level;
   }
 
-  private static DiskLevel worst(List<DiskSpace> disks, double share) {
+  private static DiskLevel worst(List<DiskUsage> disks, double share) {
     return disks.stream()
         .map(disk -> disk.level(share))
         .max(Comparator.naturalOrder())

@@ -32,7 +32,7 @@ public final class NodeDisks implements AutoCloseable {
    * @param pressure see {@link DiskPressure}
    */
   public record Reading(
-      @Nullable DiskSpace own, boolean hasEngine, List<DiskSpace> engine, DiskLevel pressure) {
+      @Nullable DiskUsage own, boolean hasEngine, List<DiskUsage> engine, DiskLevel pressure) {
     public static final Reading NONE = new Reading(null, false, List.of(), DiskLevel.OK);
   }
 
@@ -66,16 +66,16 @@ public final class NodeDisks implements AutoCloseable {
   }
 
   private void measure() {
-    List<DiskSpace> engine = new ArrayList<>();
+    List<DiskUsage> engine = new ArrayList<>();
     List<Path> directories = engineDirectories.get();
     for (Path directory : directories) {
-      DiskSpace disk = find(directory);
+      DiskUsage disk = find(directory);
       if (disk != null && engine.stream().noneMatch(other -> other.device() == disk.device())) {
         engine.add(disk);
       }
     }
-    DiskSpace own = find(dataDir);
-    List<DiskSpace> all = Stream.concat(Stream.ofNullable(own), engine.stream()).toList();
+    DiskUsage own = find(dataDir);
+    List<DiskUsage> all = Stream.concat(Stream.ofNullable(own), engine.stream()).toList();
     DiskLevel before = last.pressure();
     last =
         new Reading(
@@ -88,9 +88,9 @@ public final class NodeDisks implements AutoCloseable {
     }
   }
 
-  private static @Nullable DiskSpace find(Path directory) {
+  private static @Nullable DiskUsage find(Path directory) {
     try {
-      return DiskSpace.of(directory);
+      return DiskUsage.of(directory);
     } catch (IOException _) {
       return null; // no Engine has all directories, and meshd in a container may see none
     }

@@ -5,7 +5,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.Mesh;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.CommitTimes;
-import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.service.ServiceCondition;
@@ -330,7 +330,7 @@ final class NodeCollector implements MultiCollector {
     }
 
     private void disks(NodeDisks.Reading disks) {
-      Map<Labels, DiskSpace> all = new LinkedHashMap<>();
+      Map<Labels, DiskUsage> all = new LinkedHashMap<>();
       Stream.ofNullable(disks.own()).forEach(disk -> all.put(labels("meshd", disk), disk));
       disks.engine().forEach(disk -> all.put(labels("engine", disk), disk));
       String of = " on a file system of meshd or the Docker Engine";
@@ -348,12 +348,12 @@ final class NodeCollector implements MultiCollector {
           disk -> disk.inodes().used());
     }
 
-    private static Labels labels(String owner, DiskSpace disk) {
+    private static Labels labels(String owner, DiskUsage disk) {
       return Labels.of("owner", owner, "directory", disk.directory().toString());
     }
 
     private void perDisk(
-        String name, String help, Map<Labels, DiskSpace> disks, ToLongFunction<DiskSpace> value) {
+        String name, String help, Map<Labels, DiskUsage> disks, ToLongFunction<DiskUsage> value) {
       gauges(
           "meshd_disk_" + name,
           help,

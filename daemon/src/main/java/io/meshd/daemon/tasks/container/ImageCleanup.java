@@ -2,7 +2,7 @@ package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Sets;
-import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.host.disk.DiskThreads;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineDirectories;
@@ -260,7 +260,7 @@ public final class ImageCleanup implements AutoCloseable {
           if (!Files.exists(images)) {
             return 0L;
           }
-          DiskSpace disk = DiskSpace.of(images);
+          DiskUsage disk = DiskUsage.of(images);
           return Math.max(disk.bytes().percentUsed(), disk.inodes().percentUsed());
         });
   }

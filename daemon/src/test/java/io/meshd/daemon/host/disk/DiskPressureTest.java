@@ -11,9 +11,9 @@ class DiskPressureTest {
   private final DiskPressure pressure = new DiskPressure();
   private long nanos;
 
-  private static DiskSpace disk(long used, long free) {
-    return new DiskSpace(
-        Path.of("/"), 1, new DiskSpace.Amount(used, free), new DiskSpace.Amount(0, 0));
+  private static DiskUsage disk(long used, long free) {
+    return new DiskUsage(
+        Path.of("/"), 1, new DiskUsage.Amount(used, free), new DiskUsage.Amount(0, 0));
   }
 
   private DiskLevel after(int seconds, int percent) {

@@ -4,7 +4,7 @@ import io.meshd.api.DiskLevel;
 import io.meshd.api.Json;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.command.CommitTimes;
-import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
@@ -68,7 +68,7 @@ public final class SampleMetrics {
             new LogStatus(1, 1, 1, 1, true, true, 1),
             new CommitTimes.Reading(new double[] {Double.POSITIVE_INFINITY}, new long[1], 0)),
         new MetricsSnapshot.Certificate(Instant.EPOCH, Instant.EPOCH),
-        new NodeDisks.Reading(DiskSpace.of(Path.of("/")), false, List.of(), DiskLevel.OK),
+        new NodeDisks.Reading(DiskUsage.of(Path.of("/")), false, List.of(), DiskLevel.OK),
         List.of());
   }
 

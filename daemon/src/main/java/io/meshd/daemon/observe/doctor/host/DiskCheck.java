@@ -3,7 +3,7 @@ package io.meshd.daemon.observe.doctor.host;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.DiskLevel;
 import io.meshd.api.FindingCode;
-import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -86,7 +86,7 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
       cannotWrite(directory, reason(e), notes);
       return;
     }
-    DiskSpace space = DiskSpace.of(directory);
+    DiskUsage space = DiskUsage.of(directory);
     long free = space.bytes().free() >> 20;
     if (free < LOW_MEBIBYTES && space.level() == DiskLevel.OK) {
       notes.warning(
@@ -117,7 +117,7 @@ public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
 
   private static boolean isFull(Path directory) {
     try {
-      return DiskSpace.of(directory).level() == DiskLevel.FULL;
+      return DiskUsage.of(directory).level() == DiskLevel.FULL;
     } catch (IOException _) {
       return false;
     }

@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.doctor.host;
 
 import io.meshd.api.DiskLevel;
 import io.meshd.api.FindingCode;
-import io.meshd.daemon.host.disk.DiskSpace;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -17,9 +17,9 @@ public record DiskSpaceCheck(NodeDisks.Reading disks) implements Check {
 
   @Override
   public void run(Notes all) {
-    DiskSpace own = disks.own();
+    DiskUsage own = disks.own();
     boolean shared = false;
-    for (DiskSpace disk : disks.engine()) {
+    for (DiskUsage disk : disks.engine()) {
       boolean both = own != null && own.device() == disk.device();
       shared |= both;
       String place =
@@ -47,7 +47,7 @@ public record DiskSpaceCheck(NodeDisks.Reading disks) implements Check {
     }
   }
 
-  private static String describe(DiskSpace disk, String place) {
+  private static String describe(DiskUsage disk, String place) {
     String figures =
         disk.lacksInodes()
             ? "%d %% of its inodes are used, and %d are free (`df -i`)"

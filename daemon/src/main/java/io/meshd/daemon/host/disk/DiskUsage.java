@@ -12,7 +12,7 @@ import java.nio.file.Path;
  *
  * @param device equal for directories of one file system
  */
-public record DiskSpace(Path directory, long device, Amount bytes, Amount inodes) {
+public record DiskUsage(Path directory, long device, Amount bytes, Amount inodes) {
   // A large disk has reached a level only if it also has less than this left.
   private static final long LOW_BYTES = 100L << 30;
   private static final long FULL_BYTES = 100L << 20;
@@ -38,11 +38,11 @@ public record DiskSpace(Path directory, long device, Amount bytes, Amount inodes
   }
 
   /** Blocks on a hung file system, so call it on a platform thread or by {@link DiskThreads}. */
-  public static DiskSpace of(Path directory) throws IOException {
+  public static DiskUsage of(Path directory) throws IOException {
     long[] stat = new long[Libc.STATVFS_WORDS];
     Errno.check(Libc.statvfs(directory.toString(), stat), "measure " + directory);
     // The words 1 to 7 are f_frsize, f_blocks, f_bfree, f_bavail, f_files, f_ffree and f_favail.
-    return new DiskSpace(
+    return new DiskUsage(
         directory,
         (Long) Files.getAttribute(directory, "unix:dev"),
         amount((double) stat[1], stat[2] - stat[3], stat[4]),
