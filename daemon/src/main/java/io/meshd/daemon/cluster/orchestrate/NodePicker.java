@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.DiskLevel;
 import com.google.common.collect.Comparators;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
@@ -28,9 +29,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks the node for the next task. Among suitable nodes it avoids those with a nearly full disk,
- * then follows the placement preferences, then avoids nodes with many {@link RecentFailures} of the
- * service's tasks, then prefers the fewest tasks of the service, the fewest failures, an {@link
+ * Picks the node for the next task. Among suitable nodes it avoids those with a full disk, then follows the placement preferences, then avoids nodes with many {@link RecentFailures} of the service's tasks, then those with a nearly full disk, then prefers the fewest tasks of the service, the fewest failures, an {@link
  * ImagePull}, the fewest tasks, and the lowest ID. Tasks placed by this picker count too. A node
  * whose check throws an exception is unsuitable.
  */
@@ -253,12 +252,8 @@ final class NodePicker {
    * @param task may be older than the service's spec, which then decides only on the placement
    * @param leaving tasks of the service that end as soon as the new one runs
    * @param avoided IDs of nodes that come last
-   */
-  Choice pick(
-      ServiceRecord service,
-      Services.TaskSpec task,
-      List<TaskRecord> leaving,
-      Set<String> avoided) {
+ * @param previous ID of the node of the slot's last task, or empty
+ */ Choice pick( ServiceRecord service, Services.TaskSpec task, List<TaskRecord> leaving, Set<String> avoided, String previous) {
     if (unplaced != null && unplaced.serviceId.equals(service.id()) && unplaced.task.equals(task)) {
       return unplaced.choice;
     }
@@ -279,27 +274,30 @@ final class NodePicker {
       unplaced = new Unplaced(service.id(), task, none);
       return none;
     }
-    return place(demand, Collections.min(candidates, order(service, staying, avoided, "")).id());
+    return place(demand, Collections.min(candidates, order(service, staying, avoided, previous, "")).id());
   }
 
   private RecentFailures.Counts failuresOf(ServiceRecord service) {
     return failures.computeIfAbsent(service.id(), _ -> recentFailures.of(service, now));
   }
 
-  /** Puts the best node first. {@code present}: the ID of a node that wins among equals. */
+  /**
+ * Puts the best node first.
+ *
+ * @param previous ID of a node whose nearly full disk does not count, so that an update does not gather all replicas on few nodes, or take one from its host port
+ * @param present ID of a node that wins among equals
+ */
   private Comparator<NodeRecord> order(
       ServiceRecord service,
       ToIntFunction<NodeRecord> staying,
-      Set<String> avoided,
-      String present) {
+      Set<String> avoided, String previous, String present) {
     RecentFailures.Counts failed = failuresOf(service);
     return Comparator.<NodeRecord, Boolean>comparing(node -> avoided.contains(node.id()))
-        .thenComparing(NodeRecord::disk)
+        .thenComparing(node -> node.disk() == DiskLevel.FULL)
         .thenComparing(
             new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
                 .comparator())
-        .thenComparing(node -> failed.avoids(node.id()))
-        .thenComparingInt(staying)
+        .thenComparing(node -> failed.avoids(node.id())).thenComparing(node -> node.disk() == DiskLevel.LOW && !node.id().equals(previous)).thenComparingInt(staying)
         .thenComparingInt(node -> failed.suspicious(node.id()))
         .thenComparing(node -> !node.id().equals(present))
         .thenComparingInt(node -> EarlyPulls.rank(service, node))
@@ -310,7 +308,7 @@ final class NodePicker {
   List<NodeRecord> forReplacementOf(ServiceRecord service, @Nullable TaskRecord old) {
     wait = Comparators.max(wait, Wait.LOADS);
     Demand demand = demand(service, service.spec().taskTemplate());
-    List<TaskRecord> leaving = old != null && old.reachable() ? List.of(old) : List.of();
+    List<TaskRecord> leaving = old != null && old.reachable() ? List.of(old) : List.of(); String oldNode = old == null ? "" : old.nodeId();
     return nodes().stream()
         .filter(
             node ->
@@ -325,8 +323,7 @@ final class NodePicker {
             order(
                 service,
                 node -> tasksOf(service, node) - countOn(node, leaving),
-                Set.of(),
-                old == null ? "" : old.nodeId()))
+                Set.of(), oldNode, oldNode))
         .toList();
   }
 
@@ -406,7 +403,7 @@ final class NodePicker {
                 .filter(node -> node.id().equals(from.id()) || obstacle(demand, node).isEmpty())
                 .toList(),
             order(
-                service, node -> tasksOf(service, node) - leaving.applyAsInt(node), Set.of(), ""));
+                service, node -> tasksOf(service, node) - leaving.applyAsInt(node), Set.of(), from.id(), ""));
     if (crowding(service, leaving, byTotals).compare(best, from) >= 0) {
       return null;
     }

@@ -182,7 +182,7 @@ public final class OneOffPlacement {
             .filter(node -> !node.knows(CommandFormat.ONE_OFF_TASKS))
             .map(NodeRecord::id)
             .collect(Collectors.toSet());
-    NodePicker.Choice choice = picker.pick(job, job.spec().taskTemplate(), List.of(), tooOld);
+    NodePicker.Choice choice = picker.pick(job, job.spec().taskTemplate(), List.of(), tooOld, "");
     NodeRecord node = state.nodes().get(choice.nodeId());
     if (node == null) {
       throw Refusal.precondition(String.valueOf(choice.why()));

@@ -1,5 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.SourceKind;
+import java.util.Objects;
 import com.google.common.collect.Sets;
 import io.meshd.api.DiskLevel;
 import io.meshd.api.Services;
@@ -48,7 +50,7 @@ final class SlotPlacement {
     this.homes = homes;
   }
 
-  /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set)}. */
+  /** See {@link NodePicker#pick(ServiceRecord, Services.TaskSpec, List, Set, String)}. */
   NodePicker.Choice pick(Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
     TaskRecord model = model(slot);
     ServiceRecord version = model == null ? service : service.asOf(model);
@@ -65,7 +67,7 @@ final class SlotPlacement {
       service.pulls().keySet().stream()
           .filter(id -> EarlyPulls.hasFailed(service, id))
           .forEach(avoided::add);
-      choice = picker.pick(version, task, leaving, avoided);
+      TaskRecord last = slot.lastPlaced(); choice = picker.pick(version, task, leaving, avoided, last == null ? "" : last.nodeId());
     }
     if (!choice.nodeId().isEmpty() && homes.hold()) {
       writers.place(service, slot.number, choice.nodeId());
@@ -165,19 +167,16 @@ final class SlotPlacement {
   }
 
   /**
-   * Whether a job's slot gets another task although its restart policy allows none: a node that is
-   * short of disk space has rejected the last one, whose process has therefore never run, the slot
-   * has no data, and a node that has not rejected it can take it.
-   */
-  boolean retriesElsewhere(Slot slot) {
-    TaskRecord last = slot.tasks.getFirst();
-    NodeRecord node = state.nodes().get(last.nodeId());
-    return node != null
-        && node.disk() != DiskLevel.OK
-        && last.equals(JobRun.firstRejections(service, slot.tasks).get(node.id()))
-        && hasUntriedNode(slot)
-        && homes.of(slot).homes().isEmpty();
-  }
+   * Whether a job's slot gets another task although its restart policy allows none. The last one was rejected, so its process has never run. A disk may be the reason: that of its node, or that of a node which was passed over. And the job mounts nothing that differs between nodes.
+ */
+boolean retriesElsewhere(Slot slot) {
+TaskRecord last = slot.tasks.getFirst();
+return last.equals(JobRun.firstRejections(service, slot.tasks).get(last.nodeId()))
+&& ServiceSpecs.mounts(last.spec()).stream().noneMatch(SourceKind::mayHaveLocalData)
+&& hasUntriedNode(slot)
+&& Stream.concat(Stream.of(last.nodeId()), Objects.requireNonNull(suitable).stream().filter(id -> !rejectedBy(slot).contains(id)))
+.map(state.nodes()::get).anyMatch(node -> node != null && node.disk() != DiskLevel.OK);
+}
 
   /** See {@link RecentFailures#isFirst}. */
   boolean isFirstFailure(TaskRecord task, NodeRecord node) {
