@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.logs;
 
+import io.meshd.daemon.tasks.runtime.LineTimes;
 import io.meshd.daemon.tasks.runtime.TaskLogs.Line;
 import java.io.EOFException;
 import java.io.IOException;
@@ -36,7 +37,8 @@ final class LineFrames {
 
   /** Writes a line in a single call. */
   static void write(OutputStream out, Line line) throws IOException {
-    String before = (line.time() == null ? "" : line.time()) + " " + line.details() + " ";
+    String before =
+        (line.time() == null ? "" : LineTimes.format(line.time())) + " " + line.details() + " ";
     byte[] first = before.getBytes(StandardCharsets.UTF_8);
     int length = first.length + line.text().length;
     out.write(
@@ -94,7 +96,7 @@ final class LineFrames {
       throw notLogStream(node);
     }
     try {
-      Instant time = parts[0].isEmpty() ? null : Instant.parse(parts[0]);
+      Instant time = parts[0].isEmpty() ? null : LineTimes.parse(parts[0]);
       return new Line(stderr, parts[2].getBytes(StandardCharsets.ISO_8859_1), time, parts[1]);
     } catch (DateTimeException _) {
       throw notLogStream(node);

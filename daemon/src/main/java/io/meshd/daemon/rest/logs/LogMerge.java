@@ -3,13 +3,12 @@ package io.meshd.daemon.rest.logs;
 import io.meshd.daemon.cluster.control.FanIn;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.tasks.runtime.LineTimes;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Collections;
 import java.util.Set;
 import java.util.SortedMap;
@@ -24,10 +23,6 @@ import org.slf4j.LoggerFactory;
 /** Merges the logs of several tasks into one response, one frame per line. */
 public final class LogMerge {
   private static final Logger LOG = LoggerFactory.getLogger(LogMerge.class);
-
-  /** Docker's time of a line, with all nine digits (moby pkg/jsonmessage, RFC3339NanoFixed). */
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSSX").withZone(ZoneOffset.UTC);
 
   private final LogRequest request;
   private final OutputStream out;
@@ -162,7 +157,7 @@ public final class LogMerge {
   private String before(Context context, TaskLogs.Line line) {
     String before = "";
     if (request.selection().times() && line.time() != null) {
-      before = TIME.format(line.time()) + " ";
+      before = LineTimes.format(line.time()) + " ";
     }
     return request.selection().details() ? before + details(context, line.details()) + " " : before;
   }

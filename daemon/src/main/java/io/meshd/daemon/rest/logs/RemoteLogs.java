@@ -11,6 +11,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -137,7 +138,8 @@ final class RemoteLogs {
               node,
               CALL,
               new Asked(taskId, wanted),
-              answer -> {
+              response -> {
+                InputStream answer = new BufferedInputStream(response);
                 position.opened();
                 for (TaskLogs.Line line = LineFrames.read(answer, node.hostname());
                     line != null;

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.runtime.LineTimes;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -90,7 +91,7 @@ final class ContainerLog {
       if (selection.times()) {
         int end = space(bytes, start);
         try {
-          time = Instant.parse(new String(bytes, start, end - start, StandardCharsets.US_ASCII));
+          time = LineTimes.parse(new String(bytes, start, end - start, StandardCharsets.US_ASCII));
         } catch (DateTimeParseException e) {
           throw new IOException("the Docker Engine returned a log line without a timestamp", e);
         }
