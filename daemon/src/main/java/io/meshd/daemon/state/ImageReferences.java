@@ -22,6 +22,12 @@ public final class ImageReferences {
         .filter(reference -> !reference.isEmpty());
   }
 
+  /** The same, and the ID of the image that it has run: a tag may have moved since. */
+  public static Stream<String> of(TaskRecord task) {
+    return Stream.concat(
+        of(task.spec()), Stream.ofNullable(task.status().imageId()).filter(id -> !id.isEmpty()));
+  }
+
   /**
    * A text that all spellings of a reference share: its digest or ID alone, or else its short name
    * with a tag.

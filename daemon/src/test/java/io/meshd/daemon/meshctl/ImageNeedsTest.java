@@ -2,7 +2,6 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.rest.image.ImageNeeds;
 import io.meshd.daemon.state.format.Command;
@@ -116,10 +115,22 @@ class ImageNeedsTest extends ReleaseOnSimulation {
     assertEquals(List.of(), versions());
   }
 
-  @Test
-  void lastImageOfADirectoryIsNeededToo() {
-    create("db", "--mount type=bind,src=/rows,dst=/rows", "app:1");
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--mount type=bind,src=/rows,dst=/rows | true",
+        "--mount src=rows,dst=/rows --mode global | true",
+        "--mount src=rows,dst=/rows --replicas 2 | true",
+        "--mount src=rows,dst=/rows,volume-opt=type=nfs | true",
+        "--mount src=rows,dst=/rows,readonly | false",
+        "--mount dst=/rows | false",
+        "--mount type=bind,src=/run/docker.sock,dst=/socket --mode global | false",
+        "--mount src=rows,dst=/rows --label io.meshd.disposable-data=true | false"
+      })
+  void lastImageIsNeededIfTheServiceHasWrittenData(String flags, boolean needed) {
+    create("db", flags, "app:1");
     remove("db");
-    assertTrue(needs("app:1"));
+    assertEquals(needed, needs("app:1"));
   }
 }

@@ -39,9 +39,7 @@ final class EngineDiskTest {
 
       // n1 reports a full disk too, and has more tasks. So n2 is chosen, but only n1 can run the
       // job.
-      cluster.sh(
-          "n2",
-          "! head -c 2M /dev/zero >%s/rest".formatted(containers));
+      cluster.sh("n2", "! head -c 2M /dev/zero >%s/rest".formatted(containers));
       String root = cluster.engine("n1", "info", "-f", "{{.DockerRootDir}}").orFail().strip();
       cluster.sh(
           "n1",

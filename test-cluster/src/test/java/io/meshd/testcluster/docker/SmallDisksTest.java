@@ -30,7 +30,7 @@ class SmallDisksTest {
   private static final List<String> NODES = List.of("n1", "n2");
   private static final String REGISTRY = "10.99.0.254:5000";
   private static final int DISK_MIB = 320;
-private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
+  private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
 
   private final Cluster cluster =
       Cluster.up(SmallDisksTest.class, "--docker", "--nodes", "2", "--flags", "--image-min-age 1s");
@@ -62,7 +62,8 @@ private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
           cluster.script("stop", "--docker", node).orFail();
           cluster.sh(
               node,
-              "cd %s; mount -t tmpfs -o size=%dm disk $PWD && cp containerd.toml $PWD".formatted(disk(node), DISK_MIB));
+              "cd %s; mount -t tmpfs -o size=%dm disk $PWD && cp containerd.toml $PWD"
+                  .formatted(disk(node), DISK_MIB));
           cluster.sh(
               node,
               "mkdir -p /etc/containerd; echo 'root = \"%s/containerd\"' >/etc/containerd/config.toml"
@@ -137,7 +138,8 @@ private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
   private void fill(String node, int percent) {
     cluster.sh(
         node,
-        "cd %s; rm -f ballast; fallocate -l $((%d - $(df -k --output=used . | tail -1)))k ballast".formatted(disk(node), DISK_MIB * 1024 * percent / 100));
+        "cd %s; rm -f ballast; fallocate -l $((%d - $(df -k --output=used . | tail -1)))k ballast"
+            .formatted(disk(node), DISK_MIB * 1024 * percent / 100));
   }
 
   @Test

@@ -11,7 +11,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ImageReferences;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.LastImages;
 import java.io.IOException;
 import java.util.List;
@@ -73,7 +72,7 @@ public final class ImageNeeds {
     Stream<String> ofTasks =
         state.tasks().values().stream()
             .filter(task -> !task.status().state().terminal())
-            .flatMap(ImageNeeds::references);
+            .flatMap(ImageReferences::of);
     // The Engine also takes the beginning of an ID.
     return Stream.concat(ofServices, ofTasks)
             .distinct()
@@ -83,11 +82,5 @@ public final class ImageNeeds {
                         || id.startsWith(reference)
                         || id.startsWith("sha256:" + reference))
         || LastImages.include(state, keys);
-  }
-
-  private static Stream<String> references(TaskRecord task) {
-    return Stream.concat(
-        ImageReferences.of(task.spec()),
-        Stream.ofNullable(task.status().imageId()).filter(id -> !id.isEmpty()));
   }
 }

@@ -1,13 +1,17 @@
 package io.meshd.daemon.state.volume;
 
 import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
+import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ImageReferences;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +33,9 @@ public final class LastImages {
   /** Entries of each node. */
   private static final int LIMIT = 256;
 
+  /** The DATA of a service without homes, such as a global one. Nothing tells when that goes. */
+  private static final String UNRECORDED = "-";
+
   private LastImages() {}
 
   /**
@@ -40,16 +47,27 @@ public final class LastImages {
    */
   public static List<NodeRecord> afterRemoval(
       ServiceRecord service, Collection<TaskRecord> tasks, Map<String, NodeRecord> nodes) {
+    List<TaskRecord> last = tasks.stream().filter(TaskRecord::running).toList();
+    if (last.isEmpty()) {
+      last =
+          tasks.stream()
+              .filter(task -> task.status().imageId() != null)
+              .max(Comparator.comparing(TaskRecord::version).thenComparing(TaskRecord::id))
+              .stream()
+              .toList();
+    }
     List<String> images =
         Stream.concat(
-                Stream.of(service.spec().taskTemplate()),
-                tasks.stream().filter(TaskRecord::running).map(TaskRecord::spec))
-            .flatMap(ImageReferences::of)
+                ImageReferences.of(service.spec().taskTemplate()),
+                last.stream().flatMap(ImageReferences::of))
             .map(reference -> RemovedVolumes.digest(ImageReferences.key(reference)))
             .distinct()
             .sorted()
             .toList();
     SetMultimap<String, String> data = RemovedVolumes.keysByNode(service, nodes);
+    if (data.isEmpty() && writesToStorage(service)) {
+      tasks.forEach(task -> data.put(task.nodeId(), UNRECORDED));
+    }
     List<NodeRecord> changed = new ArrayList<>();
     for (String nodeId : data.keySet()) {
       NodeRecord node = nodes.get(nodeId);
@@ -69,6 +87,13 @@ public final class LastImages {
     return changed;
   }
 
+  private static boolean writesToStorage(ServiceRecord service) {
+    return !ServiceSpecs.job(service.spec())
+        && !DisposableData.isSet(service.spec().labels())
+        && ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
+            .anyMatch(mount -> SlotSource.isStorage(mount) && SlotSource.isWritable(mount));
+  }
+
   /** Whether one of these {@linkplain ImageReferences#key keys} is of such an image. */
   public static boolean include(ClusterState state, Set<String> keys) {
     Set<String> digests = keys.stream().map(RemovedVolumes::digest).collect(Collectors.toSet());
@@ -81,7 +106,7 @@ public final class LastImages {
     if (node.lastImages() == null) {
       return Stream.empty();
     }
-    Set<String> data = RemovedVolumes.keysOn(node);
+    Set<String> data = Sets.union(RemovedVolumes.keysOn(node), Set.of(UNRECORDED));
     return node.lastImages().stream().filter(entry -> data.contains(entry.split(" ", 3)[1]));
   }
 }

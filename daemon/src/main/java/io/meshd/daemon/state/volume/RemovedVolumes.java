@@ -257,13 +257,17 @@ public final class RemovedVolumes {
             (slot, stored) ->
                 homesOfMounts(service, slot, stored, nodes, true)
                     .forEach(
-                        (mount, home) ->
+                        (mount, home) -> {
+                          NodeRecord node = nodes.get(home.nodeId());
+                          if (isWrittenVolume(mount, home)) {
+                            keys.put(
+                                home.nodeId(), volumeKey(sourceName(mount, service, slot, node)));
+                          } else if (SlotSource.isWritable(mount) || isRecorded(mount, home)) {
                             keys.put(
                                 home.nodeId(),
-                                isWrittenVolume(mount, home)
-                                    ? volumeKey(
-                                        sourceName(mount, service, slot, nodes.get(home.nodeId())))
-                                    : slotKey(service, successor(service, slot, mount), mount))));
+                                slotKey(service, successor(service, slot, mount), mount));
+                          }
+                        }));
     return keys;
   }
 

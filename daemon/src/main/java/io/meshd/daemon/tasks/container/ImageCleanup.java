@@ -1,9 +1,8 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.common.collect.Sets;
-import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.host.disk.DiskThreads;
+import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineDirectories;
 import io.meshd.daemon.tasks.engine.EngineEvents;
@@ -127,7 +126,7 @@ public final class ImageCleanup implements AutoCloseable {
   void keepTag(String reference) throws IOException {
     JsonNode image = pulled.ids().isEmpty() ? null : inspect(reference);
     if (image != null) {
-      pulled.forgetIfTagged(image.path("Id").asText());
+      pulled.releaseTags(image.path("Id").asText());
     }
   }
 
@@ -276,11 +275,7 @@ public final class ImageCleanup implements AutoCloseable {
       return null;
     }
     Set<String> names = new TreeSet<>(PulledImages.namesOf(image));
-    Set<String> gained = Sets.difference(names, record.names());
-    if (gained.stream().anyMatch(name -> PulledImages.isTag(name) && !KeptImages.isOwnTag(name))) {
-      pulled.forget(id);
-    }
-    return gained.isEmpty() ? names : null;
+    return record.names().containsAll(names) ? names : null;
   }
 
   /** Returns false if the image has changed since the leader was asked, or the Engine keeps it. */

@@ -71,16 +71,13 @@ public final class KeptImages implements AutoCloseable {
     }
     for (JsonNode image : calls.get("/images/json")) {
       for (JsonNode name : image.path("RepoTags")) {
-        if (isOwnTag(name.asText()) && !wanted.contains(EngineImages.tag(name.asText()))) {
+        String tag = EngineImages.tag(name.asText());
+        if (tag.matches(NAME + "-\\p{XDigit}{12}") && !wanted.contains(tag)) {
           // With force, a container's image only loses the name.
           calls.delete("/images/" + name.asText() + "?force=true");
         }
       }
     }
-  }
-
-  static boolean isOwnTag(String name) {
-    return EngineImages.tag(name).matches(NAME + "-\\p{XDigit}{12}");
   }
 
   /** Removes all tags, for a node that leaves its cluster. */

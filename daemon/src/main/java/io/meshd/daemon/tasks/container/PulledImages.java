@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,26 +61,29 @@ final class PulledImages {
   }
 
   /**
-   * Records the result of a pull.
+   * Records the result of a pull. A tag that it has taken from one of the user's images stays the
+   * user's, and so keeps the new image until it moves on.
    *
    * @param before the Engine's list of images before the pull
    * @param pulled the inspected image
    */
   synchronized void add(JsonNode before, JsonNode pulled) {
     String id = pulled.path("Id").asText();
-    JsonNode earlier =
-        before
-            .valueStream()
-            .filter(one -> one.path("Id").asText().equals(id))
-            .findAny()
-            .orElse(null);
-    Image known = images.get(id);
-    if (earlier == null || known != null) {
-      Set<String> added =
-          Sets.difference(namesOf(pulled), earlier == null ? Set.of() : namesOf(earlier));
-      Set<String> names = Sets.union(added, known == null ? Set.of() : known.names);
-      images.put(id, new Image(Set.copyOf(names), null));
+    Set<String> names = new HashSet<>(namesOf(pulled));
+    for (JsonNode earlier : before) {
+      String earlierId = earlier.path("Id").asText();
+      if (earlierId.equals(id) && !images.containsKey(id)) {
+        return;
+      }
+      names.removeAll(Sets.difference(namesOf(earlier), ownNames(earlierId)));
     }
+    names.addAll(ownNames(id));
+    images.put(id, new Image(Set.copyOf(names), null));
+  }
+
+  private Set<String> ownNames(String id) {
+    Image image = images.get(id);
+    return image == null ? Set.of() : image.names;
   }
 
   synchronized @Nullable Image find(String id) {
@@ -121,12 +125,11 @@ final class PulledImages {
     images.remove(id);
   }
 
-  /** Forgets an image that has a tag from a pull: a Compose project chooses its version by that. */
-  synchronized void forgetIfTagged(String id) {
-    Image image = images.get(id);
-    if (image != null && image.names.stream().anyMatch(PulledImages::isTag)) {
-      images.remove(id);
-    }
+  /** Leaves an image's tags to the user, which keeps the image while it has one of them. */
+  synchronized void releaseTags(String id) {
+    images.computeIfPresent(
+        id,
+        (_, image) -> new Image(Set.copyOf(Sets.filter(image.names, name -> !isTag(name))), null));
   }
 
   /** Writes the records if they have changed. For one thread only. */

@@ -48,7 +48,7 @@ class PulledImagesTest {
   void laterPullAddsOnlyItsOwnName() {
     images.add(list(), image("a", "app:1"));
     images.add(list(image("a", "app:1", "mine:1")), image("a", "app:1", "mine:1", "app:2"));
-    assertEquals(Set.of("app:1", "app:2"), Objects.requireNonNull(images.find("a")).names());
+    assertEquals(Set.of("app:1", "app:2"), ownNames("a"));
   }
 
   @Test
@@ -74,12 +74,20 @@ class PulledImagesTest {
   }
 
   @Test
-  void composeProjectKeepsOnlyAnImageWithATag() {
-    images.add(list(), image("a", "app:1"));
-    images.add(list(), image("b", "app@sha256:b"));
-    images.forgetIfTagged("a");
-    images.forgetIfTagged("b");
-    assertEquals(Set.of("b"), images.ids());
+  void tagOfTheUserOrOfAComposeProjectStaysTheirsWhenAPullMovesIt() {
+    images.add(list(image("a", "app:1")), image("b", "app:1", "app@sha256:b"));
+    images.add(list(image("b", "app:1", "app@sha256:b")), image("c", "app:1"));
+    images.add(list(), image("d", "web:1"));
+    images.add(list(image("d", "web:1")), image("e", "web:1", "web@sha256:e"));
+    assertEquals(Set.of("app@sha256:b"), ownNames("b"));
+    assertEquals(Set.of(), ownNames("c"));
+    assertEquals(Set.of("web:1", "web@sha256:e"), ownNames("e"));
+    images.releaseTags("e");
+    assertEquals(Set.of("web@sha256:e"), ownNames("e"));
+  }
+
+  private Set<String> ownNames(String id) {
+    return Objects.requireNonNull(images.find(id)).names();
   }
 
   @Test
