@@ -117,10 +117,12 @@ public enum SourceKind implements ApiEnum {
   }
 
   /** Whether the mount's source may be data that only one node has, by the spec alone. */
-public static boolean mayHaveLocalData(Containers.Mount mount) { return of(mount).isLocal() && !isSystemFile(String.valueOf(mount.source())); }
+  public static boolean mayHaveLocalData(Containers.Mount mount) {
+    return of(mount).isLocal() && !isSystemFile(String.valueOf(mount.source()));
+  }
 
-/**
- * The kind of a path of this machine. One that does not exist counts as a directory.
+  /**
+   * The kind of a path of this machine. One that does not exist counts as a directory.
    *
    * @param storage the kind that a directory has on the path's file system
    */

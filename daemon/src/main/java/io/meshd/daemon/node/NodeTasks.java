@@ -125,7 +125,7 @@ final class NodeTasks implements AutoCloseable {
                   new DiskSavers(imageCleanup, config.limitContainerLogs()),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
-      keptImages = opened.add(new KeptImages(engine));
+      keptImages = opened.add(new KeptImages(engine, this::isLastImage));
       neededImages = new NeededImages(nodeId, keptImages::keep);
 
       reconciler =
@@ -177,6 +177,10 @@ final class NodeTasks implements AutoCloseable {
 
   static Path containerDirectory(MeshdConfig config) {
     return config.dataDir().resolve("containers");
+  }
+
+  private boolean isLastImage(String imageId) {
+    return neededImages.isLast(imageId);
   }
 
   private String nodeName(String nodeId) {

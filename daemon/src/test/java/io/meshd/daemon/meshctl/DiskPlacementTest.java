@@ -2,7 +2,6 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import io.meshd.api.DiskLevel;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where tasks and jobs run while disks are nearly full. */
@@ -75,43 +75,45 @@ class DiskPlacementTest extends MeshctlOnSimulation {
   }
 
   @Test
-void updateLeavesReplicasOnNearlyFullNodesButNotOnFullOnes() {
-givenService("web", "--replicas 3", "");
-disks("low", "ok", "low");
-meshctl("service update --force web");
-assertEquals("1/1/1", spread("web"));
-disks("low", "ok", "full");
-meshctl("service update --force web");
-assertEquals("1/2/0", spread("web"));
-}
+  void updateLeavesReplicasOnNearlyFullNodesButNotOnFullOnes() {
+    givenService("web", "--replicas 3", "");
+    disks("low", "ok", "low");
+    meshctl("service update --force web");
+    assertEquals("1/1/1", spread("web"));
+    disks("low", "ok", "full");
+    meshctl("service update --force web");
+    assertEquals("1/2/0", spread("web"));
+  }
 
-@Test
-void serviceThatFailsOnTheOnlyNodeWithSpaceRunsOnTheOthers() {
-disks("ok", "low", "low");
-simulation.scripts = task -> task.nodeId().equals("n1") ? TaskScript.parse("exit=1") : TaskScript.of(task);
-givenService("web", "--replicas 3", "");
-pass(600);
-assertEquals(3, running("web").size());
-}
+  @Test
+  void serviceThatFailsOnTheOnlyNodeWithSpaceRunsOnTheOthers() {
+    disks("ok", "low", "low");
+    simulation.scripts =
+        task -> task.nodeId().equals("n1") ? TaskScript.parse("exit=1") : TaskScript.of(task);
+    givenService("web", "--replicas 3", "");
+    pass(600);
+    assertEquals(3, running("web").size());
+  }
 
-@Test
-void jobGetsTheNearlyFullNodeThatHasItsImage() {
-disks("low", "ok", "ok");
-rejectOn("n2", "n3");
-givenService("job", JOB, "exit=0");
-assertEquals(List.of("n2", "n3", "n1"), attempts());
-}
+  @Test
+  void jobGetsTheNearlyFullNodeThatHasItsImage() {
+    disks("low", "ok", "ok");
+    rejectOn("n2", "n3");
+    givenService("job", JOB, "exit=0");
+    assertEquals(List.of("n2", "n3", "n1"), attempts());
+  }
 
-@ParameterizedTest
-@CsvSource({"/srv, n1", "/etc/localtime, n1 n2"})
-void jobIsNotTriedAwayFromADirectory(String source, String nodes) {
-disks("full", "full", "full");
-rejectOn("n1");
-givenService("job", JOB + " --mount type=bind,readonly,dst=/mounted,src=" + source, "exit=0");
-assertEquals(nodes, String.join(" ", attempts()));
-}
+  @ParameterizedTest
+  @CsvSource({"/srv, n1", "/etc/localtime, n1 n2"})
+  void jobIsNotTriedAwayFromADirectory(String source, String nodes) {
+    disks("full", "full", "full");
+    rejectOn("n1");
+    givenService("job", JOB + " --mount type=bind,readonly,dst=/mounted,src=" + source, "exit=0");
+    assertEquals(nodes, String.join(" ", attempts()));
+  }
 
-@Test void heldSlotStaysOnItsFullNode() {
+  @Test
+  void heldSlotStaysOnItsFullNode() {
     givenService("db", VOLUME, "v1");
     disks("full", "ok", "ok");
     meshctl("service update --force db");

@@ -115,6 +115,19 @@ class ImageNeedsTest extends ReleaseOnSimulation {
     assertEquals(List.of(), versions());
   }
 
+  @Test
+  void imageThatWroteTheDataOutlastsFailedUpgrades() {
+    create("db", DATA, "app:1");
+    update("db", "--image app:2 --args exit=1");
+    remove("db");
+    create("db", DATA, "app:3 exit=1");
+    remove("db");
+    assertEquals(List.of(1, 2, 3), versions());
+    create("db", DATA, "app:4");
+    remove("db");
+    assertEquals(List.of(4), versions());
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

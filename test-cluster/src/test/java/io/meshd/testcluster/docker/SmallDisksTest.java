@@ -33,7 +33,15 @@ class SmallDisksTest {
   private static final int RELEASES = Boolean.getBoolean("meshd.long") ? 100 : 6;
 
   private final Cluster cluster =
-      Cluster.up(SmallDisksTest.class, "--docker", "--nodes", "2", "--flags", "--image-min-age 1s");
+      Cluster.up(
+          SmallDisksTest.class,
+          "--docker",
+          "--engine",
+          "sid",
+          "--nodes",
+          "2",
+          "--flags",
+          "--image-min-age 1s");
   private final Path directory = cluster.state().resolve("registry");
   private final List<Process> registry = new ArrayList<>();
 
@@ -73,6 +81,7 @@ class SmallDisksTest {
     await()
         .atMost(TIMEOUT)
         .until(() -> cluster.run("client", "curl", "-fs", REGISTRY + "/v2/").ok());
+    assertTrue(cluster.sh("n2", "docker info").contains("io.containerd.snapshotter"));
     meshctl("swarm update --task-history-limit 1");
   }
 
@@ -145,20 +154,24 @@ class SmallDisksTest {
   @Test
   @Order(1)
   void fullDiskLosesOnlyImagesThatNobodyNeeds() {
-    List<String> names = List.of("earlier", "tagged", "run", "db", "idle", "old", "twice");
+    List<String> names =
+        List.of("earlier", "tagged", "run", "db", "idle", "old", "twice", "mounted");
     List<String> images = names.parallelStream().map(name -> push(name, 0, "1 2")).toList();
     onBoth(node -> cluster.engine(node, "pull", images.getFirst()).orFail());
-    for (String name : names) {
+    for (String name : names.subList(0, 7)) {
       String mounts = name.equals("db") ? "--mount src=rows,dst=/rows " : "";
       create(name, "--mode global " + mounts + REGISTRY + "/" + name + ":1");
     }
-    create("again", "--mode global " + REGISTRY + "/twice:2");
+    create(
+        "again",
+        "--mode global --mount type=image,dst=/files,src=%1$s/mounted:1 %1$s/twice:2"
+            .formatted(REGISTRY));
     onBoth(node -> awaitOutput(node, "docker ps -q | wc -l", "8"));
     onBoth(
         node ->
             cluster.sh(
                 node,
-                "docker tag %1$s/tagged:1 mine && docker run --rm %1$s/run:1 cat /version"
+                "docker tag %1$s/tagged:1 mine && docker run --rm %1$s/run:1 cat /version && docker create --mount type=image,dst=/files,src=%1$s/mounted:1 mine"
                     .formatted(REGISTRY)));
     meshctl("service update -d --constraint-add node.hostname==none idle");
     meshctl("service rm earlier tagged run db old twice again");
@@ -166,13 +179,13 @@ class SmallDisksTest {
         node ->
             awaitOutput(
                 node,
-                "docker ps -aq -f status=running; docker ps -aq -f name=old -f name=twice -f name=again",
+                "docker ps -q; docker ps -aq -f name=^old[.] -f name=^twice[.] -f name=^again[.]",
                 ""));
     onBoth(node -> assertTrue(has(node, images.get(5)), "nothing goes while there is space"));
 
     onBoth(node -> fill(node, 88));
     kept.addAll(images.subList(0, 5));
-    kept.add("mine");
+    kept.addAll(List.of("mine", images.getLast()));
     onBoth(
         node -> {
           await()

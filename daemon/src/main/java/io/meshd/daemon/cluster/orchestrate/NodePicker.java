@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.api.DiskLevel;
 import com.google.common.collect.Comparators;
+import io.meshd.api.DiskLevel;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -29,9 +29,11 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks the node for the next task. Among suitable nodes it avoids those with a full disk, then follows the placement preferences, then avoids nodes with many {@link RecentFailures} of the service's tasks, then those with a nearly full disk, then prefers the fewest tasks of the service, the fewest failures, an {@link
- * ImagePull}, the fewest tasks, and the lowest ID. Tasks placed by this picker count too. A node
- * whose check throws an exception is unsuitable.
+ * Picks the node for the next task. Among suitable nodes it avoids those with a full disk, then
+ * follows the placement preferences, then avoids nodes with many {@link RecentFailures} of the
+ * service's tasks, then those with a nearly full disk, then prefers the fewest tasks of the
+ * service, the fewest failures, an {@link ImagePull}, the fewest tasks, and the lowest ID. Tasks
+ * placed by this picker count too. A node whose check throws an exception is unsuitable.
  */
 final class NodePicker {
   private final ClusterState state;
@@ -252,8 +254,14 @@ final class NodePicker {
    * @param task may be older than the service's spec, which then decides only on the placement
    * @param leaving tasks of the service that end as soon as the new one runs
    * @param avoided IDs of nodes that come last
- * @param previous ID of the node of the slot's last task, or empty
- */ Choice pick( ServiceRecord service, Services.TaskSpec task, List<TaskRecord> leaving, Set<String> avoided, String previous) {
+   * @param previous ID of the node of the slot's last task, or empty
+   */
+  Choice pick(
+      ServiceRecord service,
+      Services.TaskSpec task,
+      List<TaskRecord> leaving,
+      Set<String> avoided,
+      String previous) {
     if (unplaced != null && unplaced.serviceId.equals(service.id()) && unplaced.task.equals(task)) {
       return unplaced.choice;
     }
@@ -274,7 +282,8 @@ final class NodePicker {
       unplaced = new Unplaced(service.id(), task, none);
       return none;
     }
-    return place(demand, Collections.min(candidates, order(service, staying, avoided, previous, "")).id());
+    return place(
+        demand, Collections.min(candidates, order(service, staying, avoided, previous, "")).id());
   }
 
   private RecentFailures.Counts failuresOf(ServiceRecord service) {
@@ -282,22 +291,27 @@ final class NodePicker {
   }
 
   /**
- * Puts the best node first.
- *
- * @param previous ID of a node whose nearly full disk does not count, so that an update does not gather all replicas on few nodes, or take one from its host port
- * @param present ID of a node that wins among equals
- */
+   * Puts the best node first.
+   *
+   * @param previous ID of a node whose nearly full disk does not count, so that an update does not
+   *     gather all replicas on few nodes, or take one from its host port
+   * @param present ID of a node that wins among equals
+   */
   private Comparator<NodeRecord> order(
       ServiceRecord service,
       ToIntFunction<NodeRecord> staying,
-      Set<String> avoided, String previous, String present) {
+      Set<String> avoided,
+      String previous,
+      String present) {
     RecentFailures.Counts failed = failuresOf(service);
     return Comparator.<NodeRecord, Boolean>comparing(node -> avoided.contains(node.id()))
         .thenComparing(node -> node.disk() == DiskLevel.FULL)
         .thenComparing(
             new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
                 .comparator())
-        .thenComparing(node -> failed.avoids(node.id())).thenComparing(node -> node.disk() == DiskLevel.LOW && !node.id().equals(previous)).thenComparingInt(staying)
+        .thenComparing(node -> failed.avoids(node.id()))
+        .thenComparing(node -> node.disk() == DiskLevel.LOW && !node.id().equals(previous))
+        .thenComparingInt(staying)
         .thenComparingInt(node -> failed.suspicious(node.id()))
         .thenComparing(node -> !node.id().equals(present))
         .thenComparingInt(node -> EarlyPulls.rank(service, node))
@@ -308,7 +322,8 @@ final class NodePicker {
   List<NodeRecord> forReplacementOf(ServiceRecord service, @Nullable TaskRecord old) {
     wait = Comparators.max(wait, Wait.LOADS);
     Demand demand = demand(service, service.spec().taskTemplate());
-    List<TaskRecord> leaving = old != null && old.reachable() ? List.of(old) : List.of(); String oldNode = old == null ? "" : old.nodeId();
+    List<TaskRecord> leaving = old != null && old.reachable() ? List.of(old) : List.of();
+    String oldNode = old == null ? "" : old.nodeId();
     return nodes().stream()
         .filter(
             node ->
@@ -323,7 +338,9 @@ final class NodePicker {
             order(
                 service,
                 node -> tasksOf(service, node) - countOn(node, leaving),
-                Set.of(), oldNode, oldNode))
+                Set.of(),
+                oldNode,
+                oldNode))
         .toList();
   }
 
@@ -403,7 +420,11 @@ final class NodePicker {
                 .filter(node -> node.id().equals(from.id()) || obstacle(demand, node).isEmpty())
                 .toList(),
             order(
-                service, node -> tasksOf(service, node) - leaving.applyAsInt(node), Set.of(), from.id(), ""));
+                service,
+                node -> tasksOf(service, node) - leaving.applyAsInt(node),
+                Set.of(),
+                from.id(),
+                ""));
     if (crowding(service, leaving, byTotals).compare(best, from) >= 0) {
       return null;
     }

@@ -1,10 +1,9 @@
 package io.meshd.daemon.cluster.orchestrate;
 
-import io.meshd.api.SourceKind;
-import java.util.Objects;
 import com.google.common.collect.Sets;
 import io.meshd.api.DiskLevel;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
@@ -21,6 +20,7 @@ import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.volume.WaitingSlot;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +67,8 @@ final class SlotPlacement {
       service.pulls().keySet().stream()
           .filter(id -> EarlyPulls.hasFailed(service, id))
           .forEach(avoided::add);
-      TaskRecord last = slot.lastPlaced(); choice = picker.pick(version, task, leaving, avoided, last == null ? "" : last.nodeId());
+      TaskRecord last = slot.lastPlaced();
+      choice = picker.pick(version, task, leaving, avoided, last == null ? "" : last.nodeId());
     }
     if (!choice.nodeId().isEmpty() && homes.hold()) {
       writers.place(service, slot.number, choice.nodeId());
@@ -167,16 +168,22 @@ final class SlotPlacement {
   }
 
   /**
-   * Whether a job's slot gets another task although its restart policy allows none. The last one was rejected, so its process has never run. A disk may be the reason: that of its node, or that of a node which was passed over. And the job mounts nothing that differs between nodes.
- */
-boolean retriesElsewhere(Slot slot) {
-TaskRecord last = slot.tasks.getFirst();
-return last.equals(JobRun.firstRejections(service, slot.tasks).get(last.nodeId()))
-&& ServiceSpecs.mounts(last.spec()).stream().noneMatch(SourceKind::mayHaveLocalData)
-&& hasUntriedNode(slot)
-&& Stream.concat(Stream.of(last.nodeId()), Objects.requireNonNull(suitable).stream().filter(id -> !rejectedBy(slot).contains(id)))
-.map(state.nodes()::get).anyMatch(node -> node != null && node.disk() != DiskLevel.OK);
-}
+   * Whether a job's slot gets another task although its restart policy allows none. The last one
+   * was rejected, so its process has never run. A disk may be the reason: that of its node, or that
+   * of a node which was passed over. And the job mounts nothing that differs between nodes.
+   */
+  boolean retriesElsewhere(Slot slot) {
+    TaskRecord last = slot.tasks.getFirst();
+    return last.equals(JobRun.firstRejections(service, slot.tasks).get(last.nodeId()))
+        && ServiceSpecs.mounts(last.spec()).stream().noneMatch(SourceKind::mayHaveLocalData)
+        && hasUntriedNode(slot)
+        && Stream.concat(
+                Stream.of(last.nodeId()),
+                Objects.requireNonNull(suitable).stream()
+                    .filter(id -> !rejectedBy(slot).contains(id)))
+            .map(state.nodes()::get)
+            .anyMatch(node -> node != null && node.disk() != DiskLevel.OK);
+  }
 
   /** See {@link RecentFailures#isFirst}. */
   boolean isFirstFailure(TaskRecord task, NodeRecord node) {

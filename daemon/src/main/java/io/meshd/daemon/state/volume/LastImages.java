@@ -11,7 +11,6 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,33 +32,34 @@ public final class LastImages {
   /** Entries of each node. */
   private static final int LIMIT = 256;
 
+  /** Earlier entries for the same data that a removal keeps if its spec has not proved to run. */
+  private static final int KEPT = 6;
+
   /** The DATA of a service without homes, such as a global one. Nothing tells when that goes. */
   private static final String UNRECORDED = "-";
 
   private LastImages() {}
 
   /**
-   * The nodes whose records change when the service is removed. Its entries replace those of an
-   * earlier service of that name for the same data.
+   * The nodes whose records change when the service is removed. If its spec has proved to run, its
+   * entries replace those of an earlier service of that name for the same data. Otherwise the data
+   * may need an older image, so those of its earlier specs and the newest earlier entries stay too.
    *
-   * @param tasks those of the service. After a failed update, they run another image than its spec
+   * @param tasks those of the service
    * @param nodes with the entries of {@link RemovedVolumes} for this removal
    */
   public static List<NodeRecord> afterRemoval(
       ServiceRecord service, Collection<TaskRecord> tasks, Map<String, NodeRecord> nodes) {
-    List<TaskRecord> last = tasks.stream().filter(TaskRecord::running).toList();
-    if (last.isEmpty()) {
-      last =
-          tasks.stream()
-              .filter(task -> task.status().imageId() != null)
-              .max(Comparator.comparing(TaskRecord::version).thenComparing(TaskRecord::id))
-              .stream()
-              .toList();
-    }
+    List<TaskRecord> running = tasks.stream().filter(TaskRecord::running).toList();
+    boolean proved =
+        !running.isEmpty()
+            && running.stream().allMatch(service::isUpToDate)
+            && (service.updateStatus() == null || service.updateStatus().completedAt() != null);
     List<String> images =
         Stream.concat(
-                ImageReferences.of(service.spec().taskTemplate()),
-                last.stream().flatMap(ImageReferences::of))
+                (proved ? Stream.of(service.spec()) : service.storedSpecs())
+                    .flatMap(spec -> ImageReferences.of(spec.taskTemplate())),
+                (proved ? running : tasks).stream().flatMap(ImageReferences::of))
             .map(reference -> RemovedVolumes.digest(ImageReferences.key(reference)))
             .distinct()
             .sorted()
@@ -77,7 +77,9 @@ public final class LastImages {
       List<String> entries = new ArrayList<>(current(node).toList());
       for (String key : data.get(nodeId)) {
         String owner = RemovedVolumes.digest(service.name()) + " " + key + " ";
-        entries.removeIf(entry -> entry.startsWith(owner));
+        List<String> earlier = entries.stream().filter(entry -> entry.startsWith(owner)).toList();
+        entries.removeAll(earlier.subList(0, Math.max(0, earlier.size() - (proved ? 0 : KEPT))));
+        images.forEach(image -> entries.remove(owner + image));
         images.forEach(image -> entries.add(owner + image));
       }
       NodeRecord.Edit edit = node.new Edit();

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,9 @@ public final class ImageCleanup implements AutoCloseable {
 
   /** Held for writing during a removal, so that no task finds an image which is about to go. */
   private final ReadWriteLock removal = new ReentrantReadWriteLock(true);
+
+  /** The IDs of mounted images by container and reference, as first seen: a tag may move. */
+  private Map<String, String> mounts = Map.of();
 
   private volatile Leader leader = (_, _) -> true;
 
@@ -201,7 +205,7 @@ public final class ImageCleanup implements AutoCloseable {
   /** The Engine does not protect an image that is only mounted from a removal by its ID. */
   private Set<String> usedByContainers() throws IOException {
     Set<String> used = new HashSet<>();
-    Set<String> mounted = new HashSet<>();
+    Map<String, String> mounted = new HashMap<>();
     for (JsonNode container : calls.get("/containers/json?all=true")) {
       String id = container.path("ImageID").asText();
       used.add(id);
@@ -210,14 +214,16 @@ public final class ImageCleanup implements AutoCloseable {
       }
       for (JsonNode mount : container.path("Mounts")) {
         if (mount.path("Type").asText().equals("image")) {
-          mounted.add(mount.path("Name").asText());
+          String reference = mount.path("Name").asText();
+          String key = container.path("Id").asText() + " " + reference;
+          JsonNode image = mounts.containsKey(key) ? null : inspect(reference);
+          mounted.put(
+              key, image == null ? mounts.getOrDefault(key, reference) : image.path("Id").asText());
         }
       }
     }
-    for (String reference : mounted) {
-      JsonNode image = inspect(reference);
-      used.add(image == null ? reference : image.path("Id").asText());
-    }
+    mounts = mounted;
+    used.addAll(mounted.values());
     return used;
   }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Gives needed images a tag of their own. In containerd's store, a build that moves a tag deletes
@@ -21,11 +22,16 @@ public final class KeptImages implements AutoCloseable {
   private static final Duration RETRY = Duration.ofSeconds(30);
 
   private final EngineCalls calls;
+  private final Predicate<String> isLast;
   private final ControlLoop loop =
       new ControlLoop("kept-images", "tag the images of Compose projects", this::pass).quiet();
   private volatile Set<String> needed = Set.of();
 
-  public KeptImages(Engine engine) {
+  /**
+   * {@code isLast}: tests an ID for whether a removed service with data has last had that image.
+   */
+  public KeptImages(Engine engine, Predicate<String> isLast) {
+    this.isLast = isLast;
     calls = new EngineCalls(engine);
   }
 
@@ -39,7 +45,7 @@ public final class KeptImages implements AutoCloseable {
   private void pass() throws IOException {
     Set<String> references = needed;
     try {
-      tagOnly(references);
+      tagOnly(references, isLast);
     } catch (IOException e) {
       if (!references.isEmpty() && !(e instanceof NoEngineException)) {
         throw e;
@@ -50,7 +56,7 @@ public final class KeptImages implements AutoCloseable {
     }
   }
 
-  private void tagOnly(Set<String> references) throws IOException {
+  private void tagOnly(Set<String> references, Predicate<String> stays) throws IOException {
     if (!EngineLabels.keepsImagesInContainerd(calls.get("/info").path("DriverStatus"))) {
       return;
     }
@@ -72,8 +78,10 @@ public final class KeptImages implements AutoCloseable {
     for (JsonNode image : calls.get("/images/json")) {
       for (JsonNode name : image.path("RepoTags")) {
         String tag = EngineImages.tag(name.asText());
-        if (tag.matches(NAME + "-\\p{XDigit}{12}") && !wanted.contains(tag)) {
-          // With force, a container's image only loses the name.
+        if (tag.matches(NAME + "-\\p{XDigit}{12}")
+            && !wanted.contains(tag)
+            && !stays.test(image.path("Id").asText())) {
+          // An image goes with its last tag. With force, a container's image only loses the name.
           calls.delete("/images/" + name.asText() + "?force=true");
         }
       }
@@ -85,7 +93,7 @@ public final class KeptImages implements AutoCloseable {
     loop.close();
     if (!needed.isEmpty()) {
       try {
-        tagOnly(Set.of());
+        tagOnly(Set.of(), _ -> false);
       } catch (NoEngineException _) {
         // They go when the node is in a cluster again.
       }

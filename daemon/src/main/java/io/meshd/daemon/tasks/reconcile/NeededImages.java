@@ -6,6 +6,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.volume.LastImages;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ public final class NeededImages implements StateListener {
   private final Map<String, List<String>> images = new HashMap<>();
 
   private Map<String, ServiceRecord> known = Map.of();
+  private volatile ClusterState last = ClusterState.empty();
   private long version = -1;
   private long firstCurrent = Long.MAX_VALUE;
   private boolean changed = true;
@@ -43,8 +45,14 @@ public final class NeededImages implements StateListener {
   public synchronized void onState(ClusterState state) {
     RecordMap.changes(known, state.services(), (id, _, service) -> follow(id, service));
     known = state.services();
+    last = state;
     version = state.version();
     report();
+  }
+
+  /** Whether the image with that ID is one of the {@link LastImages}. */
+  public boolean isLast(String imageId) {
+    return LastImages.include(last, Set.of(imageId));
   }
 
   /** Notes that a manager confirms this version of the state. */
