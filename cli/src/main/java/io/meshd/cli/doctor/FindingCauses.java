@@ -37,6 +37,7 @@ final class FindingCauses {
           FindingCode.HISTORY_CONFLICT,
           NO_LEADER,
           NODE_UNREACHABLE,
+          FindingCode.CONTROL_HANDSHAKE_FAILED,
           CONTROL_UNREACHABLE,
           FindingCode.ENGINE_DISK_FULL,
           FindingCode.ENGINE_STOPPED,
@@ -86,6 +87,13 @@ final class FindingCauses {
       return (peer.startsWith(Finding.subjectOf("")) && !peer.equals(node))
           || NEED_MEMBERSHIP.stream().anyMatch(finding::is)
           || (finding.is(FindingCode.LOOP_FAILING) && MANAGER_LOOPS.contains(finding.subject()));
+    }
+    if (finding.is(FindingCode.NODE_NOT_READY)
+        || (finding.is(FindingCode.LOOP_FAILING) && peer.equals("loop/state-cache"))) {
+      // A node that cannot store the cluster's state reports itself as not ready.
+      return errors.stream()
+          .anyMatch(
+              one -> one.reporter.equals(node) && one.code.equals(FindingCode.DISK_FULL.word()));
     }
     if (PORTS.stream().noneMatch(finding::is)
         || !PORTS.stream().allMatch(port -> has(node, port, peer))) {

@@ -71,6 +71,13 @@ final class FindingCausesTest {
   }
 
   @Test
+  void fullDiskStandsForTheWritesOfItsNode() {
+    assertShows(
+        "n1 disk_full disk/n1, n2 node_not_ready n2",
+        "n1 node_not_ready n1, n1 loop_failing loop/state-cache, n1 disk_full disk/n1, n2 node_not_ready n2");
+  }
+
+  @Test
   void removedNodeKeepsItsOwnFaults() {
     assertShows(
         "n1 node_removed n1, n1 egress_broken n1, n1 loop_failing loop/firewall",

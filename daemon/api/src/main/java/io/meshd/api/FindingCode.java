@@ -19,6 +19,8 @@ public enum FindingCode implements ApiEnum {
   NODE_MISSING("A node is missing from its own copy of the cluster state"),
   NODE_REMOVED("The managers refuse a node, because it is no longer a member"),
   PEER_UNRESPONSIVE("A node accepts connections, but its meshd is overloaded or hangs"),
+  CONTROL_HANDSHAKE_FAILED(
+      "Another node's control port is open, but a certificate is not accepted"),
   CONTROL_UNREACHABLE("Requests to another node's control port fail"),
   GOSSIP_UNREACHABLE("Another node's gossip port does not respond"),
   VXLAN_UNREACHABLE("Another node's data path port does not respond"),

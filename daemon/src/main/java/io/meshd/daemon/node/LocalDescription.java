@@ -47,6 +47,7 @@ final class LocalDescription implements SelfDescription.Source {
     this.engine = engine;
     host = HostFacts.read(Version.TEXT, config.hostname());
     engineLabels = new EngineLabels(engine);
+    engineLabels.keepDirectoriesIn(config.dataDir().resolve(EngineLabels.MARKER));
     disks = new NodeDisks(config.dataDir(), engineLabels::directories);
   }
 

@@ -256,7 +256,10 @@ final class NodeApi implements AutoCloseable {
   }
 
   private NodeChecks checks(NodeInspection parts) {
-    return new NodeChecks(parts, tcpApi == null ? null : tcpApi.status());
+    return new NodeChecks(
+        parts,
+        tcpApi == null ? null : tcpApi.status(),
+        (id, names) -> ImageNeeds.ask(cluster, id, names));
   }
 
   private void sample() {

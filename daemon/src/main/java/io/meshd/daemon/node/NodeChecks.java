@@ -72,6 +72,7 @@ import io.meshd.daemon.observe.doctor.traffic.VirtualIpCheck;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.view.NodeContainers;
+import io.meshd.daemon.tasks.container.ImageCleanup;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.NetworkPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
@@ -85,7 +86,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Gives each of doctor's checks its inputs. {@code tcpApi}: null without {@code api-addr}. */
-record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements SelfExamination {
+record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi, ImageCleanup.Leader leader)
+    implements SelfExamination {
 
   @Override
   public List<Finding> examine(Clocks clocks, boolean alone) throws InterruptedException {
@@ -149,7 +151,11 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add(
         "disk",
         new EngineUsageCheck(
-            here.hostname(), disks, node.tasks().usage(), node.tasks().imageCleanup().removable()));
+            here.hostname(),
+            disks,
+            node.tasks().usage(),
+            node.tasks().imageCleanup().removable(),
+            image -> leader.needs(image.id(), image.references())));
     doctor.add("state", new StateSizeCheck(here));
     doctor.add("limits", new DescriptorCheck());
     doctor.add("limits", new KernelLimitsCheck(dataDir));

@@ -1,10 +1,14 @@
 package io.meshd.daemon.tasks.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,12 +17,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The labels of the node's Engine ({@code dockerd --label}), for placement constraints, with its
  * generic resources, its image store and its plugins as further labels.
  */
 public final class EngineLabels {
+  /** The file in the data directory that records that the node has had an Engine. */
+  public static final String MARKER = "has-engine";
+
   /** Prefix of labels that only meshd itself may set. */
   private static final String RESERVED = "meshd.";
 
@@ -36,7 +47,10 @@ public final class EngineLabels {
 
   private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
 
+  private static final Logger LOG = LoggerFactory.getLogger(EngineLabels.class);
+
   private final Engine engine;
+  private @Nullable Path marker;
   private final List<Path> pluginDirectories;
   private Map<String, String> known = Map.of();
   private long nextRead = System.nanoTime();
@@ -64,6 +78,7 @@ public final class EngineLabels {
       try {
         JsonNode info = engine.document("/info");
         directories = EngineDirectories.of(info);
+        storeDirectories();
         Map<String, String> labels = parsed(info.path("Labels"));
         String generic = generic(info.path("GenericResources"));
         if (!generic.isEmpty()) {
@@ -89,6 +104,38 @@ public final class EngineLabels {
    */
   public List<Path> directories() {
     return directories;
+  }
+
+  /**
+   * Keeps the directories in the file that records that the node has had an Engine, for a start at
+   * which a full disk has stopped the Engine. Never creates that file.
+   */
+  public synchronized void keepDirectoriesIn(Path file) {
+    marker = file;
+    try {
+      directories =
+          Files.readAllLines(file).stream()
+              .filter(line -> line.matches("/[^\\x00]*"))
+              .map(Path::of)
+              .toList();
+    } catch (IOException e) {
+      LOG.debug("cannot read {}: {}", file, e.toString());
+    }
+  }
+
+  private void storeDirectories() {
+    byte[] lines =
+        directories.stream()
+            .map(one -> one + "\n")
+            .collect(Collectors.joining())
+            .getBytes(StandardCharsets.UTF_8);
+    try {
+      if (marker != null && !Arrays.equals(lines, Files.readAllBytes(marker))) {
+        DurableFiles.write(marker, lines);
+      }
+    } catch (IOException e) {
+      LOG.debug("cannot update {}: {}", marker, e.toString()); // the next read tries again
+    }
   }
 
   /** {@code loaded}: built-in drivers and loaded legacy plugins, by type. */

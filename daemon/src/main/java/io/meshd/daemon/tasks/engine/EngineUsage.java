@@ -9,10 +9,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,8 +50,13 @@ public final class EngineUsage {
   /**
    * @param id of an image, or the path of a log's present file; otherwise the name
    * @param bytes of an image: without the layers that it shares
+   * @param references all tags and digests of an image
    */
-  public record Item(Kind kind, String id, String name, long bytes) {}
+  public record Item(Kind kind, String id, String name, long bytes, Set<String> references) {
+    Item(Kind kind, String id, String name, long bytes) {
+      this(kind, id, name, bytes, Set.of());
+    }
+  }
 
   public EngineUsage(Engine engine) {
     this.engine = engine;
@@ -101,7 +109,13 @@ public final class EngineUsage {
       String name = image.at("/RepoTags/0").asText(image.at("/RepoDigests/0").asText(id));
       if (image.path("Containers").asLong() <= 0
           && !image.path("RepoTags").toString().contains(KEPT_TAG)) {
-        all.add(new Item(Kind.IMAGE, id, name, own));
+        Set<String> references =
+            Stream.of("RepoTags", "RepoDigests")
+                .flatMap(field -> image.path(field).valueStream())
+                .map(JsonNode::asText)
+                .filter(one -> !one.startsWith("<none>"))
+                .collect(Collectors.toSet());
+        all.add(new Item(Kind.IMAGE, id, name, own, references));
       }
     }
     for (JsonNode container : usage.path("Containers")) {

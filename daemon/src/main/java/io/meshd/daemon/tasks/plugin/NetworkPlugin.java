@@ -8,6 +8,7 @@ import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.daemon.tasks.engine.CutOffContainer;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineLabels;
 import io.meshd.daemon.tasks.plugin.PluginMessages.AddressRequest;
 import io.meshd.daemon.tasks.plugin.PluginMessages.EndpointRequest;
 import io.meshd.daemon.tasks.plugin.PluginMessages.JoinRequest;
@@ -76,7 +77,7 @@ public final class NetworkPlugin implements AutoCloseable {
       throws IOException {
     this.socket = locations.plugin();
     this.leftFile = locations.file().resolveSibling(DeferredLeaveCleanup.FILE);
-    this.engineMarker = locations.file().resolveSibling("has-engine");
+    this.engineMarker = locations.file().resolveSibling(EngineLabels.MARKER);
     this.taps = taps;
     Engine engine = new Engine(locations.engine(), locations.api());
     ClusterCalls cluster = new ClusterCalls(locations.api());
@@ -191,7 +192,7 @@ public final class NetworkPlugin implements AutoCloseable {
     return watch.isPresent();
   }
 
-  /** An empty file that records that this node has had an Engine. */
+  /** A file that records that this node has had an Engine. */
   public Path engineMarker() {
     return engineMarker;
   }

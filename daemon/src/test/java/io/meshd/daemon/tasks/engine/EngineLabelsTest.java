@@ -103,6 +103,24 @@ class EngineLabelsTest {
     }
   }
 
+  @Test
+  void knowsDirectoriesAtAStartWithoutTheEngine() throws IOException {
+    Path socket = folder.resolve("docker.sock");
+    Path marker = Files.createFile(folder.resolve(EngineLabels.MARKER));
+    Engine engine = new Engine(socket, folder.resolve("own"));
+    EngineLabels before = new EngineLabels(engine);
+    before.keepDirectoriesIn(marker);
+    try (ApiServer docker = server()) {
+      answer(docker, "/info", Map.of("DockerRootDir", "/srv/docker"));
+      docker.openUnix(socket);
+      before.read();
+    }
+    EngineLabels after = new EngineLabels(engine);
+    after.keepDirectoriesIn(marker);
+    after.read();
+    assertEquals(Path.of("/srv/docker"), after.directories().getFirst());
+  }
+
   private static ApiServer server() {
     ApiServer server =
         new ApiServer(new ApiServer.Settings(Map.of(), "1.24", "1.47", Duration.ofMinutes(1)));

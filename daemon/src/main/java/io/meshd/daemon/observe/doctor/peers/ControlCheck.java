@@ -95,6 +95,10 @@ public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
                 FindingCode.NODE_REMOVED,
                 "this node is no longer a member of the swarm: the managers refuse its requests",
                 cause.fix(node, ""));
+          } else if (cause == ControlFailure.CERTIFICATE) {
+            notes
+                .about(node)
+                .error(FindingCode.CONTROL_HANDSHAKE_FAILED, text, cause.fix(node, own));
           } else if (cause == ControlFailure.HUNG) {
             notes.about(node).warning(FindingCode.PEER_UNRESPONSIVE, text, cause.fix(node, own));
           } else {

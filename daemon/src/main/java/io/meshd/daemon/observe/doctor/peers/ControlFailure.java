@@ -23,6 +23,10 @@ public enum ControlFailure {
 
   SILENT;
 
+  /** If no port responds, doctor shows only the control port's finding. */
+  private static final String OTHER_PORTS =
+      "those of gossip and VXLAN (by default TCP and UDP 7946, and UDP 4789; `meshctl doctor --all` names those that fail)";
+
   /** The JDK reports the other end's TLS alert only as text. */
   private static final Pattern CERTIFICATE_ERROR =
       Pattern.compile("(?i)certificate|NotBefore|NotAfter|validity");
@@ -64,8 +68,10 @@ public enum ControlFailure {
     return switch (this) {
       case HUNG -> ExaminedNode.SLOW_FIX;
       case REFUSED ->
-          "check that meshd is running there%s, and that no firewall rejects the port"
-              .formatted(node.manager() ? " and not locked (`meshctl swarm unlock`)" : "");
+          "check that meshd is running there%s, and that no firewall rejects the port, %s"
+              .formatted(
+                  node.manager() ? " and not locked (`meshctl swarm unlock`)" : "",
+                  "nor " + OTHER_PORTS);
       case CERTIFICATE ->
           "compare the clocks of both nodes; `meshctl doctor --local` checks a node's certificate";
       case OTHER_NODE ->
@@ -74,8 +80,8 @@ public enum ControlFailure {
           "if you have removed %s, run `meshctl swarm leave --force` there, and let it join again"
               .formatted(from.isEmpty() ? "this node" : from);
       case SILENT ->
-          "check that the node is up and connected; if it is, allow TCP %d from %s to %s"
-              .formatted(ControlCheck.portOf(node), from, node.address());
+          "check that the node is up and connected; if it is, allow TCP %d from %s to %s, and %s"
+              .formatted(ControlCheck.portOf(node), from, node.address(), OTHER_PORTS);
     };
   }
 }
