@@ -208,7 +208,9 @@ final class CommandTree {
   static String alternative(String path, String host) {
     return switch (path) {
       case "logs" -> "\n\nDid you mean 'meshctl service logs'?";
-      case "inspect", "stack config", "volume create", "volume inspect", "volume prune" ->
+      case "stack config" ->
+          "\n\nUse the docker client for this command, which needs no daemon: docker stack config";
+      case "inspect", "volume create", "volume inspect", "volume prune" ->
           host.startsWith(SshTunnel.SCHEME)
               ? "\n\nUse the docker client on that node for this command: DOCKER_HOST=unix://%s docker %s"
                   .formatted(Paths.SOCKET, path)

@@ -4,8 +4,11 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.UserEnvironment;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +23,25 @@ public class DockerClient {
   private byte @Nullable [] replayed;
   private String lastErrors = "";
 
-  /** Gives every later program these bytes in place of meshctl's standard input. */
-  public void replayInput(byte[] input) {
-    replayed = input;
+  /** Reads meshctl's standard input once, and gives every later program those bytes. */
+  public byte[] keepInput(InputStream in) {
+    if (replayed == null) {
+      try {
+        replayed = in.readAllBytes();
+      } catch (IOException e) {
+        throw new Failure("cannot read standard input: " + e.getMessage());
+      }
+    }
+    return replayed;
+  }
+
+  public static boolean isInput(String file) {
+    return file.equals("-") || file.equals("/dev/stdin");
+  }
+
+  /** False for a pipe. Standard input needs {@link #keepInput}. */
+  public static boolean canReadAgain(String file) {
+    return isInput(file) || Files.isRegularFile(Path.of(file));
   }
 
   /**

@@ -48,7 +48,7 @@ public final class RecordingSocket implements AutoCloseable {
 
   public RecordingSocket(ApiClient api) throws IOException {
     this.api = api;
-    Path directory = Files.createTempDirectory("meshctl");
+    Path directory = Files.createTempDirectory(TempDirectory.find(), "meshctl");
     socket = directory.resolve("s");
     directory.toFile().deleteOnExit();
     socket.toFile().deleteOnExit();

@@ -55,6 +55,9 @@ public final class SshTunnel implements AutoCloseable {
           "-oServerAliveInterval=15",
           "-oServerAliveCountMax=3");
 
+  /** Set by the shells' completion, which must neither prompt nor wait long. */
+  private static final String COMPLETING = "MESHD_COMPLETING";
+
   private static final int NOT_FOUND = 127;
   private static final Duration POLL = Duration.ofMillis(10);
 
@@ -70,10 +73,13 @@ public final class SshTunnel implements AutoCloseable {
   private SshTunnel(String url) throws IOException {
     this.url = url;
     address = SshAddress.parse(url);
-    Path directory = Files.createTempDirectory("meshctl-ssh");
+    Path directory = Files.createTempDirectory(TempDirectory.find(), "meshctl-ssh");
     socket = directory.resolve("s");
     List<String> line = new ArrayList<>(List.of("/bin/sh", "-c", LAUNCHER, "sh", "" + directory));
     line.addAll(OPTIONS);
+    if (System.getenv(COMPLETING) != null) {
+      line.addAll(List.of("-oBatchMode=yes", "-oConnectTimeout=3"));
+    }
     line.addAll(List.of("-L", socket + ":" + address.socket()));
     line.addAll(address.destination());
     ProcessBuilder builder = new ProcessBuilder(line);
@@ -94,14 +100,28 @@ public final class SshTunnel implements AutoCloseable {
     } catch (IOException e) {
       throw new Failure("cannot start ssh with a socket in the temporary directory: " + e);
     }
+    Thread interrupted = new Thread(tunnel::abortLogin);
+    Runtime.getRuntime().addShutdownHook(interrupted);
     try {
       tunnel.awaitDaemon();
     } catch (Failure e) {
       tunnel.close();
       throw e;
+    } finally {
+      try {
+        Runtime.getRuntime().removeShutdownHook(interrupted);
+      } catch (IllegalStateException _) {
+        // The hook is running.
+      }
     }
     Thread.ofPlatform().daemon().name("ssh").start(() -> tunnel.watch(lost));
     return tunnel;
+  }
+
+  /** A prompt has turned the terminal's echo off, which ssh must undo before the shell goes on. */
+  private void abortLogin() {
+    close();
+    ssh.onExit().completeOnTimeout(ssh, 2, TimeUnit.SECONDS).join();
   }
 
   String url() {
@@ -166,7 +186,9 @@ public final class SshTunnel implements AutoCloseable {
     } else if (ssh.exitValue() == NOT_FOUND) {
       reason = "ssh is not in PATH: install OpenSSH 8.7 or later (the package openssh-client)";
     } else {
-      reason = "ssh has failed: check that `%s` logs in".formatted(address.login());
+      reason =
+          "ssh has failed: check that `%s` logs in. If many commands log in concurrently, raise MaxStartups in sshd_config"
+              .formatted(address.login());
     }
     return new Failure("Cannot connect to the meshd daemon at %s: %s".formatted(url, reason));
   }

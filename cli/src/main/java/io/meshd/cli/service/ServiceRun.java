@@ -27,6 +27,7 @@ import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.registry.RegistryLogins;
 import io.meshd.cli.stack.compose.ProjectService;
 import io.meshd.cli.stack.plan.NodeVersions;
+import io.meshd.cli.stack.plan.RemoteBinds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,6 +85,9 @@ public final class ServiceRun extends CliCommand {
       description = "Use the service as the project's files describe it now, without deploying it")
   boolean compose;
 
+  @Option(names = RemoteBinds.FLAG, description = RemoteBinds.HELP + " (with --compose)")
+  boolean acceptBindSources;
+
   @Option(
       names = {"-c", "--compose-file"},
       paramLabel = "stringArray",
@@ -114,7 +118,8 @@ public final class ServiceRun extends CliCommand {
     SpecTree spec =
         compose
             ? new SpecTree(
-                ProjectService.prepare(session(), reference[0], files, envFiles, withRegistryAuth))
+                ProjectService.prepare(
+                    session(), reference[0], files, envFiles, withRegistryAuth, acceptBindSources))
             : new ServiceEditor(api()).load(reference[0]).spec();
     String name = spec.root().path("Name").asText();
     String id = create(reference.length > 1 ? name + "." + reference[1] : name, spec);

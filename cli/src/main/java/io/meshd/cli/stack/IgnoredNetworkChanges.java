@@ -13,12 +13,9 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.stack.compose.NetworkDifference;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -28,13 +25,11 @@ import java.util.stream.Stream;
  * <p>This needs {@code docker stack config} (Docker 23), and regular files or standard input.
  */
 final class IgnoredNetworkChanges {
-  private static final Set<String> STDIN = Set.of("-", "/dev/stdin");
 
   private IgnoredNetworkChanges() {}
 
   static void warn(Session session, String stack, List<String> files) {
-    if (!files.stream()
-        .allMatch(file -> STDIN.contains(file) || Files.isRegularFile(Path.of(file)))) {
+    if (!files.stream().allMatch(DockerClient::canReadAgain)) {
       return;
     }
     try {
@@ -42,8 +37,8 @@ final class IgnoredNetworkChanges {
       if (existing.isEmpty()) {
         return;
       }
-      if (files.stream().anyMatch(STDIN::contains)) {
-        session.docker().replayInput(session.in().readAllBytes());
+      if (files.stream().anyMatch(DockerClient::isInput)) {
+        session.docker().keepInput(session.in());
       }
       for (var declared : declaredNetworks(session, files).properties()) {
         String name = declared.getValue().path("name").asText(stack + "_" + declared.getKey());

@@ -2,6 +2,7 @@ package io.meshd.cli.stack;
 
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.http.TempDirectory;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -33,7 +34,7 @@ final class LogSorter {
     final boolean stderr;
     final FileChannel file =
         FileChannel.open(
-            Files.createTempFile("meshctl-logs", null),
+            Files.createTempFile(TempDirectory.find(), "meshctl-logs", null),
             StandardOpenOption.READ,
             StandardOpenOption.WRITE,
             StandardOpenOption.DELETE_ON_CLOSE);
@@ -108,6 +109,6 @@ final class LogSorter {
   private static Failure failure(IOException cause) {
     return new Failure(
         "cannot sort the logs in %s: %s. Limit them with --tail or --since, or use `meshctl service logs`."
-            .formatted(System.getProperty("java.io.tmpdir"), cause.getMessage()));
+            .formatted(TempDirectory.find(), cause.getMessage()));
   }
 }

@@ -7,9 +7,11 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.stack.compose.ComposeOptions;
 import io.meshd.cli.stack.compose.ComposePlan;
+import io.meshd.cli.stack.file.StackFileBinds;
 import io.meshd.cli.stack.file.StackFilePlan;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.NodeVersions;
+import io.meshd.cli.stack.plan.RemoteBinds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,6 +31,9 @@ import picocli.CommandLine.Option;
 public final class StackDeploy extends CliCommand {
   private static final String HEALTH_HINT =
       "\nUnlike Compose, meshd replaces the unhealthy tasks of a service that is not plain. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
+
+  @Option(names = RemoteBinds.FLAG, description = RemoteBinds.HELP)
+  boolean acceptBindSources;
 
   @Option(
       names = "--accept-data",
@@ -126,6 +131,7 @@ public final class StackDeploy extends CliCommand {
                 withRegistryAuth,
                 convert,
                 acceptData,
+                acceptBindSources,
                 prune));
     long begun = session().clock().nanoTime();
     DeployPlan plan = dryRun ? checked : checked.withImages(run.timeout());
@@ -160,12 +166,17 @@ public final class StackDeploy extends CliCommand {
     DockerClient docker = session().docker();
     List<String> flags = flags(docker);
     IgnoredNetworkChanges.warn(session(), argument(0), paths());
+    RemoteBinds binds =
+        api().isRemote() && !acceptBindSources
+            ? StackFileBinds.of(session(), argument(0), paths())
+            : null;
     // The client's lines would announce changes that are only planned.
     Optional<StackFilePlan> plan =
         StackFilePlan.read(
             session(),
             argument(0),
             rollbackOnFailure,
+            binds,
             host -> docker.run(host, "deploy", flags, _ -> {}) == 0);
     if (plan.isEmpty() && ComposeHint.helps(docker.lastErrors())) {
       session().err().println(ComposeHint.TEXT);

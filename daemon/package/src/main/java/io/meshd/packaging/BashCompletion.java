@@ -17,7 +17,11 @@ final class BashCompletion {
       @TABLE@  esac
       }
 
+      # Runs in a subshell, and asks the cluster that the line names.
       __meshctl_names() {
+        host=$(printf '%s\\n' "${COMP_LINE-}" | sed -nE 's/^ *[^ ]+ +(-H|--host)[= ]*([^ ]+).*/\\2/p' | tr -d "\\"'")
+        [ -z "$host" ] || export MESHD_HOST="$host"
+        export MESHD_COMPLETING=1
         case $1 in
       @NAMES@  esac 2>/dev/null
       }

@@ -84,7 +84,9 @@ final class FishCompletion {
     return switch (candidates) {
       case NOTHING -> line;
       case FILE -> line.append(" -F");
-      default -> line.append(" -a ").append(quoted("(" + candidates.command + " 2>/dev/null)"));
+      default ->
+          line.append(" -a ")
+              .append(quoted("(env MESHD_COMPLETING=1 " + candidates.command + " 2>/dev/null)"));
     };
   }
 

@@ -53,7 +53,9 @@ class DocumentationTest {
           Map.entry("firewall-cmd", GUESTS),
           Map.entry("n3# nft -f nftables.conf", SHOP),
           Map.entry("n3# iptables -I DOCKER-USER", SHOP),
-          Map.entry("apt install ./meshctl_", "ClientPackageTest: has its own keys and sshd"),
+          Map.entry(
+              "apt update && apt install -y ./meshctl_",
+              "ClientPackageTest: has its own keys and sshd"),
           Map.entry("DOCKER_HOST=tcp://", "TcpClientsTest: has certificates"),
           Map.entry(
               "docker network create --ipv6 --subnet 172.20",

@@ -106,6 +106,7 @@ class DocumentsTest {
   void bashCompletesNamesFromCluster() throws Exception {
     assertEquals(Set.of("service-ls"), bash("meshctl", "service", "rm", ""));
     assertEquals(Set.of("service-ls"), bash("meshctl", "service", "rm", "-x", "web", "serv"));
+    assertEquals(Set.of("node-ls-ssh://b-1"), bash("meshctl", "-H", "'ssh://b'", "node", "rm", ""));
     assertEquals(Set.of("node-ls"), bash("meshctl", "node", "inspect", "no"));
     assertEquals(Set.of("network-ls"), bash("meshctl", "network", "inspect", ""));
     assertEquals(Set.of("ps---format"), bash("meshctl", "exec", "-u", "root", ""));
@@ -131,7 +132,8 @@ class DocumentsTest {
         """
         . "$0/bash-completion/completions/meshctl"
         compopt() { :; }
-        meshctl() { echo "$1-$2"; }
+        meshctl() { echo "$1-$2${MESHD_HOST:+-$MESHD_HOST-$MESHD_COMPLETING}"; }
+        unset MESHD_HOST
         COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); COMP_LINE="$*"
         _complete_meshctl
         printf '%s\\n' "${COMPREPLY[@]}"

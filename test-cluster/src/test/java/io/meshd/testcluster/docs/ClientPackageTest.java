@@ -157,6 +157,25 @@ class ClientPackageTest {
     assertTrue(run("cat forward").contains("the connection to ssh://prod was lost"));
   }
 
+  /** The node has no Engine, so that error shows that a file has passed the rule for sources. */
+  @Test
+  @Order(4)
+  void stackFileNeedsLiteralBindSources() {
+    String deploy =
+        "echo '{version: \"3.8\", services: {db: {image: db, deploy: {replicas: 0}, volumes: [\"%s:/data\"]}}}' | meshctl stack deploy -d --resolve-image never -c - %s binds";
+    assertFails(
+        deploy.formatted("./data", "--dry-run"),
+        "/root/data is a new or changed bind source",
+        "--accept-bind-sources");
+    for (String passing :
+        List.of(
+            deploy.formatted("/srv/data", ""),
+            deploy.formatted("./data", "--accept-bind-sources"))) {
+      String error = tryRun(passing).err();
+      assertTrue(error.contains("has a Docker Engine") && !error.contains("bind source"), error);
+    }
+  }
+
   private void followLogs() {
     run(
         """
@@ -188,12 +207,15 @@ class ClientPackageTest {
         """
         services:
           built: {build: .}
-          tied: {image: process, volumes: [./a:/a]}
+          tied: {image: process, volumes: [./a:/a, ../up:/up, "${PWD}/var:/var", /srv/literal/:/l]}
+          extended: {extends: {file: base.yaml, service: base}}
           placed:
             image: process
             volumes: [./b:/b:ro]
             deploy: {placement: {constraints: [node.hostname == n1]}}
         """);
+    Files.writeString(
+        project.resolve("base.yaml"), "services: {base: {image: process, volumes: [~/tilde:/t]}}");
     Files.writeString(
         project.resolve("ssh"),
         "#!/bin/sh\nexec /usr/bin/ssh -F /dev/null -i %1$s/id_ed25519 -oHostKeyAlias=192.0.2.1 -oUserKnownHostsFile=%1$s/known_hosts \"$@\"\n"
@@ -206,8 +228,10 @@ class ClientPackageTest {
         cluster
             .run("client", "sh", "-c", script, "" + project, engine, Cluster.address("n1"))
             .err();
-    assertTrue(error.contains("/a is a new or changed bind source"), error);
-    assertTrue(error.contains("/b is a new or changed bind source"), error);
+    for (String name : List.of("a", "b", "up", "var", "tilde")) {
+      assertTrue(error.contains("/" + name + " is a new or changed bind source"), error);
+    }
+    assertFalse(error.contains("/srv/literal is a new"), error);
     assertTrue(error.contains("does not see the images that are built on this machine"), error);
   }
 

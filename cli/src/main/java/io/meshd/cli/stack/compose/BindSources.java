@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 
 /**
  * Checks the bind mounts of services. Compose resolves their paths on meshctl's machine, but the
- * project's node mounts them, and would create an empty directory for a wrong one.
+ * project's node mounts them, and would create an empty directory for a wrong one. A deploy from
+ * outside the cluster must also pass {@link io.meshd.cli.stack.plan.RemoteBinds}.
  */
 record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
   private boolean isOnNode() {
@@ -33,7 +34,7 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
       if (known.contains(source)) {
         continue;
       }
-      if (!isOnNode() && (!node.isCalled() || isInProject(source))) {
+      if (!node.isCalled()) {
         volumes.refuse(
             "%s is a new or changed bind source: run this deploy on %s, which has the project's files"
                 .formatted(source, node.hostname()));
@@ -61,17 +62,7 @@ record BindSources(ExistingStack stack, ProjectNode node, Path directory) {
             .equals(old.at("/TaskTemplate/Placement/Constraints"));
     for (JsonNode mount : PlannedService.mounts(service.spec, "bind").toList()) {
       String source = mount.path("Source").asText();
-      if (stack.api().isRemote()
-          && !service.isTied()
-          && isInProject(source)
-          && !knownSources().contains(source)) {
-        service
-            .file
-            .get("volumes")
-            .refuse(
-                "%s is a new or changed bind source on this machine: run this deploy on a node that has the project's files"
-                    .formatted(source));
-      } else if (service.mayMove(stack)
+      if (service.mayMove(stack)
           && service.convertedTask == null
           && isCreated(mount)
           && !mount.path("ReadOnly").asBoolean()

@@ -19,6 +19,7 @@ public record ComposeOptions(
     boolean withRegistryAuth,
     boolean convert,
     boolean acceptData,
+    boolean acceptBindSources,
     boolean prune) {
   ComposeOptions withServices(List<String> others) {
     return new ComposeOptions(
@@ -31,6 +32,7 @@ public record ComposeOptions(
         withRegistryAuth,
         convert,
         acceptData,
+        acceptBindSources,
         prune);
   }
 }

@@ -6,11 +6,13 @@ import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.PlanCheck;
+import io.meshd.cli.stack.plan.RemoteBinds;
 import io.meshd.cli.stack.plan.StartCondition;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -83,6 +85,9 @@ public final class ComposePlan implements DeployPlan {
     this.options = options;
     this.out = session.out();
     this.report = report;
+    if (options.files().stream().anyMatch(DockerClient::isInput)) {
+      session.docker().keepInput(session.in());
+    }
     project =
         earlier != null
             ? earlier.project
@@ -295,6 +300,13 @@ public final class ComposePlan implements DeployPlan {
     data.refuseRenamedWriters(obsolete().values());
     tied().forEach(binds::check);
     services.values().forEach(binds::checkOwnPlacement);
+    if (stack.api().isRemote() && !options.acceptBindSources()) {
+      RemoteBinds remote =
+          new RemoteBinds(stack.services().values(), () -> project.unresolved(report::warn));
+      for (PlannedService service : services.values()) {
+        remote.errors(service.spec).forEach(error -> service.file.get("volumes").refuse(error));
+      }
+    }
   }
 
   /** Each call's ID is the name by which its errors are reported. */

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Failure;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -51,15 +53,28 @@ final class ComposeProgram {
     return docker.capture(Stream.concat(program.stream(), arguments.stream()).toList(), input);
   }
 
+  /** Returns the project without resolving paths and variables. */
+  JsonNode unresolved(List<String> flags) {
+    // Compose expands ~ in included and extended files anyway, so the home must be a relative path.
+    Map<String, String> environment = docker.environment();
+    String config =
+        environment.getOrDefault(
+            "DOCKER_CONFIG", environment.getOrDefault("HOME", "") + "/.docker");
+    List<String> line = new ArrayList<>(List.of("env", "HOME=home", "DOCKER_CONFIG=" + config));
+    line.addAll(program);
+    return new ComposeProgram(docker, line)
+        .config(flags, List.of("--no-interpolate", "--no-path-resolution"), null, _ -> {});
+  }
+
   /**
-   * Returns the resolved project, or its part for some {@code services}. {@code input}: null to
-   * pass on meshctl's standard input.
+   * Returns the resolved project, or what further {@code arguments} of config select, such as
+   * services. {@code input}: null to pass on meshctl's standard input.
    */
   JsonNode config(
-      List<String> flags, List<String> services, @Nullable String input, Consumer<String> warn) {
+      List<String> flags, List<String> arguments, @Nullable String input, Consumer<String> warn) {
     DockerClient.Output output =
         run(
-            Stream.of(flags, List.of("config", "--format=json"), services)
+            Stream.of(flags, List.of("config", "--format=json"), arguments)
                 .flatMap(List::stream)
                 .toList(),
             input);

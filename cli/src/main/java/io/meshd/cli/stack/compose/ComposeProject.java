@@ -59,6 +59,22 @@ final class ComposeProject {
     return model;
   }
 
+  /**
+   * The project with its paths and variables as the files write them; empty if Compose cannot tell.
+   */
+  Stream<JsonNode> unresolved(Consumer<String> warn) {
+    if (!options.files().stream().allMatch(DockerClient::canReadAgain)) {
+      return Stream.empty();
+    }
+    try {
+      return Stream.of(
+          compose.unresolved(flags(options.files(), "--project-name=" + options.stack())));
+    } catch (Failure e) {
+      warn.accept("cannot tell which bind sources are written as absolute paths: " + e.text());
+      return Stream.empty();
+    }
+  }
+
   private List<String> flags(List<String> files, String... more) {
     List<String> flags = new ArrayList<>(List.of(more));
     files.forEach(file -> flags.add("--file=" + DockerClient.fileForChild(file)));

@@ -21,7 +21,8 @@ public final class ProjectService {
       String name,
       List<String> files,
       List<String> envFiles,
-      boolean withRegistryAuth) {
+      boolean withRegistryAuth,
+      boolean acceptBindSources) {
     Function<String, ComposeOptions> options =
         stack ->
             new ComposeOptions(
@@ -34,6 +35,7 @@ public final class ProjectService {
                 withRegistryAuth,
                 false,
                 false,
+                acceptBindSources,
                 false);
     List<ComposeOptions> candidates = stacks(session, name).stream().map(options).toList();
     if (candidates.isEmpty()) {

@@ -15,6 +15,7 @@ import io.meshd.cli.http.RecordingSocket;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.PlanCheck;
+import io.meshd.cli.stack.plan.RemoteBinds;
 import io.meshd.cli.stack.plan.StartCondition;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -61,7 +62,11 @@ public final class StackFilePlan implements DeployPlan {
   private final @Nullable PlanCheck check;
 
   private StackFilePlan(
-      Session session, String stack, List<ClientRequest> writes, boolean undoable) {
+      Session session,
+      String stack,
+      List<ClientRequest> writes,
+      boolean undoable,
+      @Nullable RemoteBinds binds) {
     this.session = session;
     out = session.out();
     api = writes.isEmpty() ? session.api() : writes.getLast().sender(session.api());
@@ -87,6 +92,13 @@ public final class StackFilePlan implements DeployPlan {
     check = NodeVersions.blockers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
     List<String> errors =
         new ArrayList<>(RenamedWriters.errors(session.api(), stack, services, removed.values()));
+    if (binds != null) {
+      services.forEach(
+          (name, write) ->
+              binds
+                  .errors(write.body())
+                  .forEach(error -> errors.add("service " + name + ": " + error)));
+    }
     errors.addAll(check == null ? List.of() : check.errors());
     if (!errors.isEmpty()) {
       throw new Failure(
@@ -106,14 +118,19 @@ public final class StackFilePlan implements DeployPlan {
    * Runs the client, and lets the manager check its requests.
    *
    * @param undoable whether a failure is to be rolled back
+   * @param binds null if all bind sources are accepted
    * @param client runs {@code docker stack deploy} against a host, and returns whether it succeeded
    * @return empty if the client has failed, and has said why
    */
   public static Optional<StackFilePlan> read(
-      Session session, String stack, boolean undoable, Predicate<String> client) {
+      Session session,
+      String stack,
+      boolean undoable,
+      @Nullable RemoteBinds binds,
+      Predicate<String> client) {
     try (RecordingSocket socket = new RecordingSocket(session.api())) {
       return client.test(socket.host())
-          ? Optional.of(new StackFilePlan(session, stack, socket.writes(), undoable))
+          ? Optional.of(new StackFilePlan(session, stack, socket.writes(), undoable, binds))
           : Optional.empty();
     } catch (IOException e) {
       throw new Failure(
