@@ -311,8 +311,9 @@ public final class ApiClient {
 
   /** Converts a response that was read as a tree. */
   public static <T> T convert(JsonNode answer, Class<T> type) {
+    T record = RecordReader.read(answer.traverse(), type);
     try {
-      return Json.MAPPER.treeToValue(answer, type);
+      return record != null ? record : Json.MAPPER.treeToValue(answer, type);
     } catch (JsonProcessingException e) {
       throw new Failure("error reading response from daemon: " + e.getOriginalMessage());
     }

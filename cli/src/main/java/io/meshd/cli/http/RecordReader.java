@@ -17,10 +17,10 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class RecordReader {
   private static final JsonFactory FACTORY = JsonLimits.factory();
 
+  /** Shared, because a deploy reads the same types from hundreds of responses. */
+  private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
+
   private final JsonParser in;
-  private final Map<Class<?>, Shape> shapes = new HashMap<>();
 
   /**
    * A record's constructor, and the types and positions of its components.
@@ -54,7 +56,7 @@ final class RecordReader {
     final List<Type> types = new ArrayList<>();
 
     /** Caches the position of each JSON name, because a list repeats the names in every record. */
-    private final Map<String, Integer> positions = new HashMap<>();
+    private final Map<String, Integer> positions = new ConcurrentHashMap<>();
 
     Shape(Class<?> type) throws ReflectiveOperationException {
       components = type.getRecordComponents();
@@ -104,7 +106,16 @@ final class RecordReader {
 
   /** Returns what {@link Json#MAPPER} would read, or null if the mapper has to do it. */
   static <T> @Nullable T read(byte[] json, Class<T> type) {
-    try (JsonParser in = FACTORY.createParser(json)) {
+    try {
+      return read(FACTORY.createParser(json), type);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** The same for a parser before its first token, which it closes. */
+  static <T> @Nullable T read(JsonParser in, Class<T> type) {
+    try (in) {
       in.nextToken();
       Object value = new RecordReader(in).value(type);
       return in.nextToken() == null ? type.cast(value) : null;
@@ -241,10 +252,10 @@ final class RecordReader {
   }
 
   private Object instance(Class<?> type) throws IOException, ReflectiveOperationException {
-    Shape shape = shapes.get(type);
+    Shape shape = SHAPES.get(type);
     if (shape == null) {
       shape = new Shape(type);
-      shapes.put(type, shape);
+      SHAPES.put(type, shape);
     }
     @Nullable Object[] values = new Object[shape.types.size()];
     while (in.nextToken() != JsonToken.END_OBJECT) {

@@ -61,6 +61,9 @@ final class RecordReaderTest {
           assertNotNull(read);
           assertArrayEquals(
               new Object[] {Json.MAPPER.readValue(answer, type)}, new Object[] {read});
+          assertArrayEquals(
+              new Object[] {read},
+              new Object[] {RecordReader.read(Json.MAPPER.readTree(answer).traverse(), type)});
           return;
         }
       }
