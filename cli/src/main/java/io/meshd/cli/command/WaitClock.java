@@ -7,7 +7,8 @@ import java.util.function.BooleanSupplier;
 
 /** The clock of commands that wait for the cluster. A simulation overrides it with virtual time. */
 public class WaitClock {
-  private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final long SHORTEST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
+  private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
 
   /** For comparisons with the daemon's timestamps. */
   public Instant now() {
@@ -25,9 +26,14 @@ public class WaitClock {
       if (!limit.isZero() && nanoTime() - begun >= limit.toNanos()) {
         return false;
       }
-      pause(INTERVAL);
+      pause(interval(nanoTime() - begun));
     }
     return true;
+  }
+
+  /** A quarter of the time so far, within bounds, so that a short wait stays short. */
+  protected Duration interval(long waitedNanos) {
+    return Duration.ofNanos(Math.clamp(waitedNanos / 4, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
   }
 
   public void pause(Duration time) {

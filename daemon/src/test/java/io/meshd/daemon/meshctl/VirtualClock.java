@@ -51,6 +51,12 @@ final class VirtualClock extends WaitClock {
     return Duration.between(Instant.EPOCH, now()).toNanos();
   }
 
+  /** Always the longest one, because the quick first polls would only slow the tests down. */
+  @Override
+  protected Duration interval(long waitedNanos) {
+    return super.interval(Long.MAX_VALUE);
+  }
+
   @Override
   public void pause(Duration time) {
     assertTrue(now().isBefore(deadline), "the command still waits after " + LIMIT);
