@@ -260,10 +260,17 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     return tick.minusMillis(System.currentTimeMillis() % tick.toMillis());
   }
 
-  /** Whether others wait for a report: a task has exited, opens a port, or runs as one of few. */
+  /**
+   * Whether others wait for a report: a task has exited, opens a port, or runs as one of few, or
+   * meshctl can attach to a one-off task.
+   */
   private boolean anyUrgent() {
-    for (TaskRecord.Status status : waiting.values()) {
+    for (Map.Entry<String, TaskRecord.Status> report : waiting.entrySet()) {
+      TaskRecord.Status status = report.getValue();
       if (status.state().terminal()
+          || (status.state() == TaskState.PREPARING
+              && status.containerId() != null
+              && isOneOff(report.getKey()))
           || status.betweenRuns()
           || status.openPorts() != null
           || (status.state() == TaskState.RUNNING && starting.size() < MANY)) {
@@ -271,6 +278,12 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       }
     }
     return false;
+  }
+
+  private boolean isOneOff(String taskId) {
+    ClusterState state = newest;
+    TaskRecord task = state == null ? null : state.tasks().get(taskId);
+    return task != null && task.oneOff();
   }
 
   private synchronized void failing(boolean now) {

@@ -2,7 +2,10 @@ package io.meshd.daemon.tasks.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.Json;
+import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
@@ -47,6 +50,23 @@ class TaskReportsTest {
       assertEquals(List.of(TaskState.STARTING), states());
       reports.onStatus("t2", status(Phase.REJECTED, null));
       assertEquals(List.of(TaskState.REJECTED), states());
+    }
+  }
+
+  @Test
+  void containerOfOneOffTaskIsReportedAtOnce() throws Exception {
+    TestCluster cluster = TestCluster.of(1);
+    Services.ServiceSpec spec =
+        Json.MAPPER.readValue(
+            """
+            {"Name":"db","TaskTemplate":{"ContainerSpec":{"Image":"db"}}}""",
+            Services.ServiceSpec.class);
+    cluster.done(new Command.CreateOneOff(TestCluster.AT, "t1", spec, 1, "n1", null));
+    try (TaskReports reports = new TaskReports(sent::add, NEVER, NEVER)) {
+      reports.onState(cluster.state());
+      reports.repeat(
+          "t1", TaskReports.stateOf(status(Phase.PREPARING, null)).withContainer("c1", null));
+      assertEquals(List.of(TaskState.PREPARING), states());
     }
   }
 
