@@ -1,11 +1,13 @@
 package io.meshd.cli;
 
+import io.meshd.cli.command.DockerClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Trains the AOT cache (JEP 514) with which meshctl starts quickly: the JVM caches the classes that
@@ -18,12 +20,37 @@ import java.util.List;
 final class AotTraining {
   private AotTraining() {}
 
+  /** Stands in for Docker Compose, which the machine may lack, and prints a typical project. */
+  private static final class SampleCompose extends DockerClient {
+    private static final String PROJECT =
+        """
+          {"name": "sample", "networks": {"default": {"name": "sample_default"}},
+           "volumes": {"data": {"name": "sample_data"}},
+           "services": {
+             "db": {"image": "db", "restart": "always", "networks": {"default": null},
+               "deploy": {"placement": {"constraints": ["node.role==manager"]}},
+               "healthcheck": {"test": ["CMD", "true"], "interval": "5s"},
+               "volumes": [{"type": "volume", "source": "data", "target": "/data"}]},
+             "web": {"image": "web", "restart": "always", "networks": {"default": null},
+               "deploy": {"placement": {"constraints": ["node.role==manager"]}},
+               "command": ["serve"], "environment": {"A": "B"},
+               "ports": [{"target": 80, "published": "8090", "protocol": "tcp"}],
+               "depends_on": {"db": {"condition": "service_healthy", "required": true}}}}}
+          """;
+
+    @Override
+    public Output capture(List<String> line, @Nullable String input) {
+      return super.capture(List.of("echo", line.contains("config") ? PROJECT : "dev"), input);
+    }
+  }
+
   public static void main(String[] ignored) throws IOException {
     BufferedReader lines =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
       int code =
-          Meshctl.runOnStandardOutput(InputStream.nullInputStream(), List.of(line.split(" ")));
+          Meshctl.runOnStandardOutput(
+              InputStream.nullInputStream(), new SampleCompose(), List.of(line.split(" ")));
       System.out.println(line + ": " + code);
     }
   }

@@ -76,11 +76,13 @@ public final class Meshctl {
   }
 
   public static void main(String[] args) {
-    System.exit(runOnStandardOutput(new FileInputStream(FileDescriptor.in), List.of(args)));
+    System.exit(
+        runOnStandardOutput(
+            new FileInputStream(FileDescriptor.in), new DockerClient(), List.of(args)));
   }
 
   /** Runs one command line, whose output is that of this process, and returns its exit code. */
-  static int runOnStandardOutput(InputStream in, List<String> args) {
+  static int runOnStandardOutput(InputStream in, DockerClient docker, List<String> args) {
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new StandardStream(FileDescriptor.out, 1), 8192),
@@ -90,6 +92,7 @@ public final class Meshctl {
         new PrintStream(new StandardStream(FileDescriptor.err, 2), true, StandardCharsets.UTF_8);
     Meshctl meshctl =
         new Meshctl(in, out, err, Terminals.isTerminal(1), System.getenv("MESHD_HOST"));
+    meshctl.docker = docker;
     int code = meshctl.run(args);
     if (code == 0 && out.checkError()) {
       err.println("error writing to standard output: the output may be incomplete");
