@@ -100,6 +100,16 @@ record StackServices(ApiClient api, String stack, Map<String, Services.Service> 
         tasks().stream().filter(task -> specs.containsKey(task.serviceId())).toList(), specs);
   }
 
+  /** Reads the present tasks of one service, and fails if it has been removed. */
+  TaskStops.Reading tasksOf(String name) {
+    String id = get(name).id();
+    return new TaskStops.Reading(
+        api.list(Paths.TASKS, List.of(new FilterSpec("service", id)), Tasks.Task[].class).stream()
+            .filter(task -> task.serviceId().equals(id))
+            .toList(),
+        Map.of(id, get(name).spec()));
+  }
+
   /** Edits the service's present spec, and sends it if that has changed it. */
   void change(String name, Consumer<ObjectNode> edit) {
     String path = Paths.SERVICES + "/" + get(name).id();

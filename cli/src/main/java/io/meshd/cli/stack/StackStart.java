@@ -1,6 +1,7 @@
 package io.meshd.cli.stack;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
@@ -64,9 +65,9 @@ public final class StackStart extends CliCommand {
     DeployStages stages =
         new DeployStages(
             dependencies,
-            name -> isStopping(name, stops) ? List.of(name) : List.of(),
+            name -> isStopping(services, name, stops) ? List.of(name) : List.of(),
             name -> {
-              services.change(name, spec -> start(spec, services.tasks(List.of(name)).tasks()));
+              services.change(name, spec -> start(spec, services.tasksOf(name).tasks()));
               sent.onSent(name);
               run.report("Starting service " + name);
             },
@@ -120,13 +121,12 @@ public final class StackStart extends CliCommand {
   }
 
   /** A kept container can be asked to start only after its exit. */
-  private boolean isStopping(String name, TaskStops stops) {
-    StackServices now = StackServices.read(api(), argument(0));
-    Services.Service service = now.all().get(name);
-    return service != null
-        && ComposeLabels.isStopped(service.spec())
-        && ComposeLabels.isPlain(service.spec().taskTemplate())
-        && !stops.areOver(now.tasks(List.of(name)));
+  private boolean isStopping(StackServices services, String name, TaskStops stops) {
+    Services.ServiceSpec now =
+        api().get(Paths.SERVICES + "/" + services.get(name).id(), Services.Service.class).spec();
+    return ComposeLabels.isStopped(now)
+        && ComposeLabels.isPlain(now.taskTemplate())
+        && !stops.areOver(services.tasksOf(name));
   }
 
   /** As under Compose, a plain service also starts if it has exited or was stopped otherwise. */
