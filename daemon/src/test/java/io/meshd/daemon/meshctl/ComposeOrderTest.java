@@ -223,6 +223,28 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
+  void removalOfAStackFileDoesNotWait() {
+    givenStack("db: {Script: stop=20s}");
+    MeshctlResult result = run("stack rm s");
+    result.assertPrints("Removing service s_db");
+    result.assertTookSeconds(0, 0);
+    assertEquals("", services());
+  }
+
+  @Test
+  void deployStartsAnUnchangedServiceThatHasExitedWhileItWasHeldBack() {
+    String project =
+        """
+        db: {command: [%s]}
+        app: {command: [run=30s], depends_on: {db: {condition: service_healthy}}}
+        """;
+    compose(project.formatted("v1")).orFail();
+    after(50, () -> assertEquals(List.of(), running("s_app")));
+    compose(project.formatted("start=60s")).orFail();
+    assertEquals(1, running("s_app").size());
+  }
+
+  @Test
   void scaleWaitsForTheTasksThatItStops() {
     givenService("web", "--replicas 3", "stop=25s");
     run("service scale web=1").assertTookSeconds(25, 27);

@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each step starts from what the cluster has, so a repeated deploy resumes an interrupted one.
  */
 public final class ComposePlan implements DeployPlan {
+  /** After this time, an unchanged service is read again: its container may have stopped since. */
+  private static final Duration FRESH = Duration.ofSeconds(2);
+
   private final Session session;
   private final ComposeOptions options;
 
@@ -73,6 +76,12 @@ public final class ComposePlan implements DeployPlan {
   /** Null until the manager was asked. */
   private @Nullable PlanCheck check;
 
+  /** The stack's tasks when the manager was asked. */
+  private List<Tasks.Task> tasks = List.of();
+
+  /** When the plan began to read the cluster. */
+  private final long readNanos;
+
   /** {@code earlier}: a plan of the same deploy, whose project and images this one keeps. */
   private ComposePlan(
       Session session,
@@ -93,6 +102,7 @@ public final class ComposePlan implements DeployPlan {
             ? earlier.project
             : new ComposeProject(session.docker(), options, report::warn);
     root = new Setting("", project.model(), report);
+    readNanos = session.clock().nanoTime();
     stack = ExistingStack.read(session.api(), options.stack());
     root.get("services")
         .entries()
@@ -328,15 +338,16 @@ public final class ComposePlan implements DeployPlan {
             (name, body) ->
                 calls.add(new DryRuns.Call(Paths.NETWORKS + "/create", "network " + name, body)));
     payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
-    List<Tasks.Task> tasks = ExistingStack.tasksOf(stack.api(), stack.name());
+    tasks = ExistingStack.tasksOf(stack.api(), stack.name());
     for (PlannedService service : oneOff ? List.<PlannedService>of() : inStartOrder()) {
+
       calls.add(
           new DryRuns.Call(
               service.deployed.isMissingNode()
                   ? Paths.SERVICES + "/create"
                   : DryRuns.UPDATE_SERVICE,
               "services." + service.key,
-              service.changesMode() ? withOldMode(service) : preview(service, tasks)));
+              service.changesMode() ? withOldMode(service) : preview(service)));
     }
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);
@@ -350,7 +361,7 @@ public final class ComposePlan implements DeployPlan {
   }
 
   /** With {@code --accept-data}, a move will change the constraints before the update does. */
-  private JsonNode preview(PlannedService service, List<Tasks.Task> tasks) {
+  private JsonNode preview(PlannedService service) {
     JsonNode spec = new ServiceSender(stack, images).preview(service, tasks);
     JsonNode placement = service.deployed.at("/Spec/TaskTemplate/Placement");
     if (acceptedNode(service) != null && placement.isObject()) {
@@ -503,9 +514,18 @@ public final class ComposePlan implements DeployPlan {
     if (accepted != null) {
       new AcceptedData(session, stack).moveTo(name, accepted);
     }
-    String dataNode =
-        accepted != null ? accepted : Objects.requireNonNull(check).node("services." + service.key);
-    return new ServiceSender(stack, images).send(service, deploy, dataNode);
+    PlanCheck checked = Objects.requireNonNull(check);
+    ServiceSender sender = new ServiceSender(stack, images);
+    if (accepted == null
+        && checked.changesNothing("services." + service.key)
+        && session.clock().nanoTime() - readNanos < FRESH.toNanos()) {
+      Optional<String> line = sender.sendUnchanged(service, tasks, deploy);
+      if (line.isPresent()) {
+        return line.get();
+      }
+    }
+    return sender.send(
+        service, deploy, accepted != null ? accepted : checked.node("services." + service.key));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.meshd.api.settings.ServiceLabels;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.http.VersionedChange;
 import io.meshd.cli.stack.plan.DeployPlan;
 import java.util.Comparator;
@@ -113,7 +114,34 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     }
     complete(service, now, tasks, service.spec);
     post(DeployPlan.inDeploy(ExistingStack.updatePath(Paths.SERVICES, now), deploy), service);
-    return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+    return updating(service, now);
+  }
+
+  /**
+   * Sends a spec that changes nothing, without reading the service again. The manager still needs
+   * it, for the login and to resume a paused update.
+   *
+   * @return empty if {@link #send} has to do it, as after somebody else's change
+   */
+  Optional<String> sendUnchanged(PlannedService service, List<Tasks.Task> ofStack, String deploy) {
+    if (service.isJob() || service.changesMode() || service.isConverted()) {
+      return Optional.empty();
+    }
+    String path = ExistingStack.updatePath(Paths.SERVICES, service.deployed);
+    JsonNode spec = preview(service, ofStack);
+    try {
+      var _ =
+          stack
+              .api()
+              .post(DeployPlan.inDeploy(path, deploy), images.login(service), spec, JsonNode.class);
+      return Optional.of(updating(service, service.deployed));
+    } catch (ApiFailure _) {
+      return Optional.empty(); // a lasting error occurs again
+    }
+  }
+
+  private static String updating(PlannedService service, JsonNode deployed) {
+    return "Updating service %s (id: %s)".formatted(service.name, deployed.path("ID").asText());
   }
 
   /** The spec that {@link #send} would send now. {@code ofStack}: the tasks of all services. */
