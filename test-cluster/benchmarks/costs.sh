@@ -26,6 +26,13 @@ percent() { awk "BEGIN {printf \"%.2f\n\", $1 / $2 / 10}"; }
 # resident NODE [PROGRAM]: MiB of memory
 resident() { awk '/^VmRSS:/ {print int($2 / 1024)}' "/proc/$(host_pid "$1" "${2:-meshd}")/status"; }
 
+# resident_part KIND NODE PROGRAM...: their MiB of one kind. Anon is private, and the kernel can drop File's pages.
+resident_part() {
+  local program
+  for program in "${@:3}"; do cat "/proc/$(host_pid "$2" "$program")/status"; done |
+    awk -v line="Rss$1:" '$1 == line {sum += $2} END {print int(sum / 1024)}'
+}
+
 # managers_by_role: the managers' names, the leader first. It need not be n1 after the machine was overloaded.
 managers_by_role() {
   api n1 GET /nodes | jq -r 'map(select(.ManagerStatus)) | sort_by(.ManagerStatus.Leader | not)[].Description.Hostname'

@@ -13,6 +13,7 @@ import io.meshd.dataplane.switching.PacketTooBig;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.sys.Errno;
+import io.meshd.dataplane.sys.ZeroPages;
 import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.tap.VirtioNetHeader;
@@ -24,7 +25,6 @@ import io.meshd.dataplane.wire.InternetChecksum;
 import io.meshd.dataplane.wire.Ipv4Header;
 import io.meshd.dataplane.wire.SealedHeader;
 import io.meshd.dataplane.wire.VxlanHeader;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.List;
@@ -60,7 +60,7 @@ final class FramesOut {
   /** Room for the VXLAN header before a frame. It overwrites the virtio header, used up by then. */
   private static final int IN_PLACE = VxlanHeader.LENGTH;
 
-  private final MemorySegment slab = Arena.ofAuto().allocate(SLAB, 64);
+  private final MemorySegment slab = ZeroPages.allocate(SLAB);
   private final VirtualSwitch virtualSwitch;
   private final PortWriter ports;
   private final UnderlaySender underlay;

@@ -2,12 +2,12 @@ package io.meshd.dataplane.underlay;
 
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.ZeroPages;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
 import io.meshd.dataplane.sys.socket.SocketOverruns;
 import io.meshd.dataplane.sys.socket.UdpSocket;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -26,7 +26,7 @@ public final class UnderlayReceiver {
 
   private final int descriptor;
   private final int vxlanPort;
-  private final MemorySegment memory = Arena.ofAuto().allocate(MESSAGES * STRIDE, 64);
+  private final MemorySegment memory = ZeroPages.allocate(MESSAGES * STRIDE);
   private final Iovecs iovecs = new Iovecs(MESSAGES);
   private final OuterAddresses addresses;
   private final MessageHeaders messages;

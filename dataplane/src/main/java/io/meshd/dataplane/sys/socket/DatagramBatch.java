@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.ZeroPages;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -73,7 +74,7 @@ public final class DatagramBatch {
 
   public DatagramBatch() {
     Arena arena = Arena.ofAuto();
-    data = arena.allocate((long) LARGEST * CAPACITY, 64);
+    data = ZeroPages.allocate((long) LARGEST * CAPACITY);
     names = arena.allocate((long) NAME_STRIDE * CAPACITY, 8);
     controls = arena.allocate((long) CONTROL_STRIDE * CAPACITY, 8);
     receiving = arena.allocate((long) HEADER_SIZE * CAPACITY, 8);
