@@ -62,7 +62,7 @@ public abstract class StackCommand extends CliCommand {
       description = {
         "Remove one or more stacks",
         "",
-        "A Compose project's services stop before those that they depend on, and the command waits for them unless you pass --detach. Any other stack is removed without waiting; for --detach=false and the other options, which -h lists, the installed docker client runs this command."
+        "A Compose project's services stop before those that they depend on, and the command waits for them unless you pass --detach. For any other stack, the installed docker client runs this command; -h lists its options."
       })
   public static final class Rm extends StackCommand {
     /** The options with which it waits. The client handles all others. */
@@ -86,9 +86,6 @@ public abstract class StackCommand extends CliCommand {
           if (removal.isProject()) {
             rest.remove(stack);
             removal.run();
-          } else if (stacks.equals(arguments) && removal.hasServices()) {
-            rest.remove(stack);
-            removal.runDetached();
           }
         } catch (Failure e) {
           rest.remove(stack);

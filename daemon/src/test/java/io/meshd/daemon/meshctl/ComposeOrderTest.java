@@ -223,15 +223,6 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
-  void removalOfAStackFileDoesNotWait() {
-    givenStack("db: {Script: stop=20s}");
-    MeshctlResult result = run("stack rm s");
-    result.assertPrints("Removing service s_db");
-    result.assertTookSeconds(0, 0);
-    assertEquals("", services());
-  }
-
-  @Test
   void deployStartsAnUnchangedServiceThatHasExitedWhileItWasHeldBack() {
     String project =
         """

@@ -17,19 +17,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 
 /**
  * Removes a Compose project as {@code docker compose down} does: each service after its dependents
  * have stopped, and then the stack's other objects. Repeating it resumes an interrupted removal.
- * {@link #runDetached} removes any other stack.
  */
 public final class ProjectRemoval {
-  private static final int PARALLEL = 16;
-
   private final Session session;
   private final ApiClient api;
   private final String stack;
@@ -78,34 +73,7 @@ public final class ProjectRemoval {
       }
       stops.await(this::tasksOfRemoved);
     }
-    removeOtherObjects(new ArrayList<>());
-  }
-
-  public boolean hasServices() {
-    return !services.isEmpty();
-  }
-
-  /**
-   * Removes a stack that is no project, without waiting for its tasks, as Docker's client does.
-   * That sends one request at a time, and so competes for the CPU with the containers that already
-   * stop.
-   *
-   * @throws Failure after it has tried all objects, if one cannot be removed
-   */
-  public void runDetached() {
-    services.keySet().forEach(name -> announce("service", name));
     List<String> errors = new ArrayList<>();
-    services.entrySet().stream()
-        .gather(
-            Gatherers.mapConcurrent(
-                PARALLEL,
-                one -> delete("service", one.getKey(), one.getValue().path("ID").asText())))
-        .forEach(error -> error.ifPresent(errors::add));
-    removeOtherObjects(errors);
-  }
-
-  /** {@code errors}: those so far, which it throws together with its own. */
-  private void removeOtherObjects(List<String> errors) {
     for (String kind : List.of("secret", "config", "network")) {
       String label = SpecOutline.STACK_LABEL + "=" + stack;
       for (JsonNode object : api.getTree(ExistingStack.withLabel("/" + kind + "s", label))) {
@@ -133,27 +101,14 @@ public final class ProjectRemoval {
   }
 
   private void remove(String kind, String name, String id) {
-    announce(kind, name);
-    Optional<String> error = delete(kind, name, id);
-    if (error.isPresent()) {
-      throw new Failure(error.get());
-    }
-  }
-
-  private void announce(String kind, String name) {
     session.out().println("Removing " + kind + " " + name);
     session.out().flush();
-  }
-
-  /** Returns the daemon's refusal. An object that is already gone counts as removed. */
-  private Optional<String> delete(String kind, String name, String id) {
     try {
       api.call("DELETE", "/%ss/%s".formatted(kind, id), null);
-      return Optional.empty();
     } catch (ApiFailure e) {
-      return e.notFound()
-          ? Optional.empty()
-          : Optional.of("cannot remove %s %s: %s".formatted(kind, name, e.text()));
+      if (!e.notFound()) {
+        throw new Failure("cannot remove %s %s: %s".formatted(kind, name, e.text()));
+      }
     }
   }
 }

@@ -2,7 +2,6 @@ package io.meshd.daemon.state.volume;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
-import io.meshd.api.Containers;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -12,9 +11,7 @@ import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.view.StartOrder;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,45 +29,12 @@ public final class VolumeWriters {
   private final ClusterState state;
 
   // Made on first use: most decisions place no task with a volume.
-  private @Nullable Map<String, List<Slot>> byVolume;
+  private @Nullable ListMultimap<String, User> byVolume;
   private @Nullable RemovedVolumes removed;
   private @Nullable List<Move> moves;
 
   /** {@code home}: null until the service's first task has a node. */
   private record User(ServiceRecord service, @Nullable VolumeHome home, boolean writes) {}
-
-  /** Judges its mounts on first use, because the check of one service asks about few volumes. */
-  private final class Slot {
-    private final ServiceRecord service;
-    private final long number;
-    private final @Nullable VolumeHome home;
-    private @Nullable ListMultimap<String, User> users;
-
-    Slot(ServiceRecord service, long number, @Nullable VolumeHome home) {
-      this.service = service;
-      this.number = number;
-      this.home = home;
-    }
-
-    /** The names of all its volumes, and perhaps of further sources. */
-    Set<String> names() {
-      Set<String> names = new HashSet<>();
-      for (Containers.Mount mount : ServiceSpecs.mounts(service.spec().taskTemplate())) {
-        String source = String.valueOf(mount.source());
-        if (source.contains("{{")) {
-          return users().keySet();
-        }
-        names.add(source);
-      }
-      return names;
-    }
-
-    ListMultimap<String, User> users() {
-      ListMultimap<String, User> known = users == null ? usersOf(service, number, home) : users;
-      users = known;
-      return known;
-    }
-  }
 
   /** The move of a slot. */
   public record Move(ServiceRecord service, long slot, SlotMove move) {}
@@ -262,21 +226,19 @@ public final class VolumeWriters {
   }
 
   private Stream<User> users(ServiceRecord service, String volume) {
-    return byVolume().getOrDefault(volume, List.of()).stream()
-        .filter(slot -> !slot.service.id().equals(service.id()))
-        .flatMap(slot -> slot.users().get(volume).stream());
+    return byVolume().get(volume).stream().filter(one -> !one.service.id().equals(service.id()));
   }
 
   private static List<VolumeHome> homes(List<User> writers) {
     return writers.stream().flatMap(writer -> Stream.ofNullable(writer.home)).toList();
   }
 
-  private Map<String, List<Slot>> byVolume() {
-    Map<String, List<Slot>> all = byVolume;
+  private ListMultimap<String, User> byVolume() {
+    ListMultimap<String, User> all = byVolume;
     if (all != null) {
       return all;
     }
-    all = new HashMap<>();
+    all = ArrayListMultimap.create();
     Set<String> begun = new HashSet<>();
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service = state.services().get(task.serviceId());
@@ -305,14 +267,7 @@ public final class VolumeWriters {
   }
 
   private void add(
-      Map<String, List<Slot>> all, ServiceRecord service, long number, @Nullable VolumeHome home) {
-    Slot slot = new Slot(service, number, home);
-    slot.names().forEach(name -> all.computeIfAbsent(name, _ -> new ArrayList<>()).add(slot));
-  }
-
-  private ListMultimap<String, User> usersOf(
-      ServiceRecord service, long slot, @Nullable VolumeHome home) {
-    ListMultimap<String, User> all = ArrayListMultimap.create();
+      ListMultimap<String, User> all, ServiceRecord service, long slot, @Nullable VolumeHome home) {
     NodeRecord node = home == null ? null : home.node(state);
     for (SlotSource source :
         LocalVolumes.areTracked(service)
@@ -327,7 +282,6 @@ public final class VolumeWriters {
             new User(service, placeOf(source, home), source.hasData()));
       }
     }
-    return all;
   }
 
   /** The slot's home, or the node on which it has left that source behind. */
