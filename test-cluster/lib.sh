@@ -128,7 +128,7 @@ await() {
     [ $code != 2 ] && [ $SECONDS -lt $until ] || break
     printf -v seconds '0.%03d' $millis
     read -r -t "$seconds" -u "$never" _ || true
-    [ $millis -ge 250 ] || millis=$((millis * 3 / 2))
+    [ $millis -ge "${AWAIT_MILLIS:-250}" ] || millis=$((millis * 3 / 2))
     code=0
   done
   exec {never}<&-
@@ -341,6 +341,12 @@ meshd_answers() {
     curl -fs -m 5 -o /dev/null --unix-socket "/proc/$pid/root$SOCKET" http://meshd/_ping
 }
 
+# await_plugin NODE: after a boot, until meshd has created its plugin's socket, which is when systemd starts dockerd.
+await_plugin() {
+  local AWAIT_MILLIS=20
+  await_answer "$1" meshd test -S "/proc/$(holder "$1")/root/run/docker/plugins/meshd.sock"
+}
+
 # end_meshd NODE SIGNAL: and waits until it is gone.
 end_meshd() { end_program "$1" meshd "$2"; }
 
@@ -365,14 +371,25 @@ ended() {
 # start_docker NODE: its own containerd and dockerd, whose data are in the node's folder. Returns when
 # dockerd answers.
 start_docker() {
-  local node=$1 data=$RUN/$1/docker pid
-  local VARIABLES=() proxy=()
+  start_containerd "$1"
+  start_dockerd "$1"
+}
+
+start_containerd() { # NODE
+  local node=$1 data=$RUN/$1/docker
+  local VARIABLES=()
   mkdir -p "$data"
-  pid=$(holder "$node") || die "$node is not up"
+  holder "$node" >/dev/null || die "$node is not up"
   # Not the host's configuration, which may be that of another version.
   printf '%s\n' 'version = 2' 'disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]' >"$data/containerd.toml"
   start_program "$node" containerd containerd --config "$data/containerd.toml" --root "$data/containerd" \
     --state /run/containerd --address /run/containerd/containerd.sock
+}
+
+start_dockerd() { # NODE
+  local node=$1 data=$RUN/$1/docker pid
+  local VARIABLES=() proxy=()
+  pid=$(holder "$node")
   [ ! -x "$RUN/engine/docker-proxy" ] || proxy=(--userland-proxy-path "$RUN/engine/docker-proxy")
   await_answer "$node" containerd test -S "/proc/$pid/root/run/containerd/containerd.sock"
   # Only paths are set: a test that is about a setting writes the node's /etc/docker/daemon.json.

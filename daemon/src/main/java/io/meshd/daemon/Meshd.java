@@ -5,6 +5,7 @@ import io.meshd.api.PlainText;
 import io.meshd.api.Signals;
 import io.meshd.daemon.host.linux.MissingPrivilege;
 import io.meshd.daemon.host.log.Logging;
+import io.meshd.daemon.host.systemd.EarlyTarget;
 import io.meshd.daemon.host.systemd.Journal;
 import io.meshd.daemon.host.systemd.ServiceManager;
 import io.meshd.daemon.host.systemd.Watchdog;
@@ -105,7 +106,7 @@ public final class Meshd {
     HeapTrimmer.start();
     Node node = new Node(config);
     try {
-      node.start();
+      node.start(() -> EarlyTarget.reach(System.getenv()));
     } catch (IOException e) {
       node.close();
       throw new StartupException(String.valueOf(e.getMessage()));

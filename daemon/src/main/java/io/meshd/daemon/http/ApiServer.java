@@ -51,6 +51,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -121,6 +122,7 @@ public final class ApiServer implements AutoCloseable {
   private volatile @Nullable Listener tls;
   private @Nullable Listener plain;
   private @Nullable Listener clients;
+  private boolean unixHeld;
 
   /**
    * How a listener treats its connections.
@@ -169,6 +171,18 @@ public final class ApiServer implements AutoCloseable {
     openUnix(path, UnixSocketFile.GROUP);
   }
 
+  /** Unix sockets that are opened from now on accept no connection until {@link #acceptUnix}. */
+  public synchronized void holdUnix() {
+    unixHeld = true;
+  }
+
+  /** Ends {@link #holdUnix}, and serves the clients that have waited in the kernel's queue. */
+  public synchronized void acceptUnix() {
+    unixHeld = false;
+    Stream.concat(Stream.ofNullable(unix), lasting.values().stream())
+        .forEach(listener -> listener.channel().config().setAutoRead(true));
+  }
+
   /** Listens on a unix socket for root and the given group. */
   public synchronized void openUnix(Path path, String group) throws IOException {
     if (unix != null) {
@@ -207,6 +221,7 @@ public final class ApiServer implements AutoCloseable {
             server ->
                 server
                     .channel(EpollServerDomainSocketChannel.class)
+                    .option(ChannelOption.AUTO_READ, !unixHeld)
                     .bind(new DomainSocketAddress(file.bindPath().toFile())),
             file.toString(),
             local(users, scope));
@@ -223,6 +238,7 @@ public final class ApiServer implements AutoCloseable {
         server ->
             server
                 .channelFactory(() -> new EpollServerDomainSocketChannel(descriptor, true))
+                .option(ChannelOption.AUTO_READ, !unixHeld)
                 .register(),
         file.toString(),
         local(new AtomicReference<>(users), scope));

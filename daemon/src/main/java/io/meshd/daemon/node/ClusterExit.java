@@ -100,7 +100,8 @@ final class ClusterExit implements AutoCloseable {
             identity,
             roles.listenAddress(identity.listenAddress()).getPort(),
             InetAddress.getLoopbackAddress(),
-            ClusterState::empty);
+            ClusterState::empty,
+            () -> {});
     try (NodeTasks left =
         new NodeTasks(
             roles.config(),

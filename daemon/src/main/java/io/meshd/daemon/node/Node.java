@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.host.disk.NodeDisks;
+import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.socket.SmallSegments;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.http.ApiException;
@@ -110,9 +111,11 @@ public final class Node implements AutoCloseable {
   /**
    * Returns to the cluster whose identity is on disk, if any, and then opens the API.
    *
+   * @param startDocker run during the first start after a boot, as soon as dockerd can start
+   *     safely; in all other cases dockerd waits until this method has returned
    * @throws IOException in one sentence
    */
-  public synchronized void start() throws IOException, InterruptedException {
+  public synchronized void start(Runnable startDocker) throws IOException, InterruptedException {
     shutdownWatch = NodeShutdown.watch(config, this::prepareShutdown);
     disks.start();
     api.prepare();
@@ -121,14 +124,25 @@ public final class Node implements AutoCloseable {
       standBy();
       exit.finishInterruptedLeave();
     } else {
-      resume(identity);
+      resume(identity, () -> admitDocker(startDocker));
       leaveCleanup.startIfNeeded();
     }
     api.open();
   }
 
+  /** At a boot, lets dockerd start while the node loads its state. Needs the firewall's rules. */
+  private void admitDocker(Runnable startDocker) throws IOException {
+    if (!roles.files().keptSinceBoot() && standby.canHold()) {
+      api.createSockets();
+      standby.hold();
+      LOG.info("firewall rules and sockets are ready for Docker");
+      startDocker.run();
+    }
+  }
+
   /** Activates the node with its stored identity, unless the machine lacks one of its addresses. */
-  private void resume(NodeIdentity identity) throws IOException, InterruptedException {
+  private void resume(NodeIdentity identity, ErrorList.Step onFirewall)
+      throws IOException, InterruptedException {
     AddressWait before = waiting;
     AddressWait wait =
         AddressWait.of(identity, roles.listenAddress(identity.listenAddress()).getAddress());
@@ -136,7 +150,7 @@ public final class Node implements AutoCloseable {
       if (before != null) {
         LOG.info("no longer {}", before.reason());
       }
-      activate(identity, roles::open, NodeForwarding::abandon);
+      activate(identity, roles::open, onFirewall, NodeForwarding::abandon);
     } else if (before == null || !before.reason().equals(wait.reason())) {
       LOG.warn("{}", wait.message());
       standby.open(wait.reason());
@@ -152,7 +166,7 @@ public final class Node implements AutoCloseable {
   void enter(NodeIdentity identity, boolean kernel, CurrentRole.Factory factory)
       throws IOException, InterruptedException {
     flowCache.store(kernel);
-    activate(identity, factory, failed -> failed.leave(() -> {}));
+    activate(identity, factory, () -> {}, failed -> failed.leave(() -> {}));
   }
 
   private InetAddress gossipIp(NodeIdentity identity) throws IOException {
@@ -177,7 +191,10 @@ public final class Node implements AutoCloseable {
   }
 
   private void activate(
-      NodeIdentity identity, CurrentRole.Factory factory, Consumer<NodeForwarding> undo)
+      NodeIdentity identity,
+      CurrentRole.Factory factory,
+      ErrorList.Step onFirewall,
+      Consumer<NodeForwarding> undo)
       throws IOException, InterruptedException {
     // 1. Forwarding. After a restart, it serves traffic from here on.
     NodeForwarding traffic =
@@ -187,7 +204,8 @@ public final class Node implements AutoCloseable {
             identity,
             roles.listenAddress(identity.listenAddress()).getPort(),
             gossipIp(identity),
-            () -> roles.cache(identity).load());
+            () -> roles.cache(identity).load(),
+            onFirewall);
     forwarding = traffic;
     OpenParts opened = new OpenParts();
     try {
@@ -208,7 +226,6 @@ public final class Node implements AutoCloseable {
       if (shuttingDown) {
         prepareShutdown();
       }
-      standby.close();
 
       // From here on each state flows from the role through forwarding to the tasks.
       traffic.serve(tasks::onState, role::askAssignments);
@@ -223,7 +240,7 @@ public final class Node implements AutoCloseable {
               tasks.startPulls(role),
               tasks.neededImages(),
               choices));
-      tasks.start();
+      tasks.start(standby);
       tasks.startImageCleanup(api.cluster());
       opened.add(new AbandonedMoves(api.cluster()).loop()).start();
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -357,7 +374,7 @@ public final class Node implements AutoCloseable {
   public synchronized void checkAddress() throws IOException, InterruptedException {
     AddressWait wait = waiting;
     if (wait != null) {
-      resume(wait.identity());
+      resume(wait.identity(), () -> {});
     }
   }
 

@@ -94,6 +94,7 @@ final class NodeApi implements AutoCloseable {
   private final MetricsRoutes metrics;
   private final PlainServers plainServers;
   private final @Nullable TcpApi tcpApi;
+  private boolean hasSockets;
 
   NodeApi(
       MeshdConfig config,
@@ -198,11 +199,24 @@ final class NodeApi implements AutoCloseable {
     return expelled ? Optional.empty() : node.forwarding().flatMap(NodeForwarding::served);
   }
 
+  /**
+   * Creates the unix sockets, whose clients wait until {@link #open}. dockerd must not start
+   * earlier: it creates a directory in place of a missing socket that a container mounts.
+   */
+  void createSockets() throws IOException {
+    if (!hasSockets) {
+      hasSockets = true;
+      server.holdUnix();
+      server.openUnix(config.socket());
+      mountedSockets.start();
+      containerSocket.start();
+    }
+  }
+
   /** Opens the other listeners. */
   void open() throws IOException {
-    server.openUnix(config.socket());
-    mountedSockets.start();
-    containerSocket.start();
+    createSockets();
+    server.acceptUnix();
     if (tcpApi != null) {
       tcpApi.start();
     }

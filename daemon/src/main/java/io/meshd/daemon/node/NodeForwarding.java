@@ -116,6 +116,7 @@ final class NodeForwarding implements AutoCloseable {
    * @param kernel whether to use the eBPF fast path
    * @param gossipIp where gossip listens
    * @param cached the state on disk, for the restart from a version that stored no view
+   * @param onFirewall run as soon as the host's firewall has the rules that protect containers
    * @throws IOException in one sentence: a port that is taken, a device that cannot be made
    */
   NodeForwarding(
@@ -124,7 +125,8 @@ final class NodeForwarding implements AutoCloseable {
       NodeIdentity identity,
       int controlPort,
       InetAddress gossipIp,
-      Supplier<ClusterState> cached)
+      Supplier<ClusterState> cached,
+      ErrorList.Step onFirewall)
       throws IOException {
     this.kernel = kernel;
     nodeId = identity.nodeId();
@@ -159,6 +161,7 @@ final class NodeForwarding implements AutoCloseable {
       var _ = opened.add(plumbing.allowLists());
       HostFirewall firewall = opened.add(plumbing.bridges().firewall().watch());
       firewall.guard(new VxlanGuard(local, identity.dataPathPort()));
+      onFirewall.run();
       // Names and ingress have threads in the node namespace that wake virtual threads, whose
       // carrier threads must exist before: a new one would be born in that namespace.
       CarrierThreads.makeAll();

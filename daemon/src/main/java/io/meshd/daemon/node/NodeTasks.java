@@ -24,6 +24,7 @@ import io.meshd.daemon.tasks.engine.EngineUsage;
 import io.meshd.daemon.tasks.plugin.EgressNetwork;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.plugin.NetworkPlugin;
+import io.meshd.daemon.tasks.plugin.StandbyPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
@@ -192,9 +193,9 @@ final class NodeTasks implements AutoCloseable {
     return task == null || task.registryAuth() == null ? null : task.registryAuth().header();
   }
 
-  void start() {
+  void start(StandbyPlugin standby) {
     opened.add(reconciler).start();
-    opened.add(plugin).start();
+    opened.add(plugin).start(standby);
   }
 
   /** The result needs whole states, since this node may have no task of the updated service. */

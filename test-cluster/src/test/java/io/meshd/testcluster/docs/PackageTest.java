@@ -197,7 +197,10 @@ class PackageTest {
   @Test
   @Order(3)
   void systemdUnitIsValidAndSandboxed() {
-    assertEquals("", run("systemd-analyze verify --man=no meshd.service meshd-tasks.service 2>&1"));
+    assertEquals(
+        "",
+        run(
+            "systemd-analyze verify --man=no meshd.service meshd-tasks.service meshd-early.target 2>&1"));
     run("systemd-analyze security --offline=true --threshold=65 meshd.service");
   }
 
@@ -279,6 +282,50 @@ class PackageTest {
     run("cp /root/meshd.yaml /etc/meshd && systemctl reload meshd");
     assertNotEquals(meshd, mainPid());
     awaitPage();
+  }
+
+  /**
+   * In the first boot, meshd's start waits for Docker's; in the second, it fails. See also {@link
+   * BootOrderTest}.
+   */
+  @Test
+  @Order(5)
+  void dockerStartsBesideOrWithoutDaemonAndStopsBeforeIt() {
+    run(
+        """
+        set -e
+        cd /etc/systemd/system
+        mkdir meshd.service.d docker.service.d
+        cat >meshd.service.d/order.conf <<'EOF'
+        [Service]
+        ExecStartPost=sh -c 'until systemctl -q is-active docker; do sleep 0.1; done'
+        EOF
+        cat >docker.service.d/order.conf <<'EOF'
+        [Service]
+        ExecStartPre=-sh -c 'nft list table inet meshd_underlay && test -S /run/meshd/meshd.sock \\
+          && test -S /run/docker/plugins/meshd.sock && echo guarded >>/root/order'
+        ExecStopPost=-sh -c 'systemctl is-active meshd >>/root/order'
+        EOF
+        systemctl unmask docker containerd
+        systemctl enable docker
+        """);
+
+    cluster.script("lib/machine", "reboot", "m").orFail();
+
+    assertEquals("0", run("systemctl show meshd --value -p NRestarts"));
+    String dockerd = run("pidof dockerd");
+    run("systemctl restart meshd");
+    assertEquals(dockerd, run("pidof dockerd"));
+
+    run("rm -r /etc/systemd/system/meshd.service.d && cp /etc/meshd/meshd.yaml /root");
+    run("echo 'data-dri: /x' >>/etc/meshd/meshd.yaml");
+    cluster.script("lib/machine", "reboot", "m").orFail();
+
+    assertEquals("guarded active", run("head -n 2 /root/order | xargs"));
+    assertEquals("active", run("systemctl is-active docker"));
+    run("cp /root/meshd.yaml /etc/meshd && systemctl stop docker.socket docker containerd");
+    awaitPage();
+    run("systemctl restart meshd");
   }
 
   private String mainPid() {

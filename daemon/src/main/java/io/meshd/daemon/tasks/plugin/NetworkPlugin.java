@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +35,7 @@ public final class NetworkPlugin implements AutoCloseable {
   private final Path socket;
   private final Path leftFile;
   private final Path engineMarker;
-  private final PluginServer server;
+
   private final Bindings bindings;
   private final IpamDriver addresses;
   private final NetworkDriver driver;
@@ -44,6 +45,7 @@ public final class NetworkPlugin implements AutoCloseable {
   private final ManagedPlugin managed;
   private final AdoptedServiceWatch swarm;
   private final LeaveCleanup cleanup;
+  private volatile @Nullable PluginServer started;
 
   /**
    * Paths that the plugin uses.
@@ -117,7 +119,7 @@ public final class NetworkPlugin implements AutoCloseable {
             bridgeDevices,
             engineMarker);
     released = new ReleasedEndpoints(engine, bindings, states, cluster, watch::wake);
-    server = new PluginServer(watch::refused);
+
     AdoptedNetworkDriver swarmDriver =
         new AdoptedNetworkDriver(driver, bindings, overlays, cluster, removals, engine);
     managed =
@@ -128,10 +130,10 @@ public final class NetworkPlugin implements AutoCloseable {
             swarmDriver::server);
     swarm = new AdoptedServiceWatch(engine, overlays, cluster, managed::installed);
     cleanup = new LeaveCleanup(engine);
-    addRoutes();
   }
 
-  private void addRoutes() {
+  private void addRoutes(PluginServer server) {
+    server.reportRefusalsTo(watch::refused);
     server.add("Plugin.Activate", Map.of("Implements", List.of("NetworkDriver", "IpamDriver")));
     server.add(
         "NetworkDriver.GetCapabilities", Map.of("Scope", "local", "ConnectivityScope", "global"));
@@ -169,13 +171,16 @@ public final class NetworkPlugin implements AutoCloseable {
         "NetworkDriver.RevokeExternalConnectivity");
   }
 
-  /** Reopens the interfaces of running containers, then answers Docker. */
-  public void start() {
+  /** Reopens the interfaces of running containers, then answers Docker in place of the standby. */
+  public void start(StandbyPlugin standby) {
     try {
       driver.reopenTaps();
     } catch (IOException e) {
       LOG.warn("some containers have lost their networks: {}", e.getMessage());
     }
+    PluginServer server = standby.handOver();
+    started = server;
+    addRoutes(server);
     try {
       server.open(socket);
     } catch (IOException e) {
@@ -246,6 +251,9 @@ public final class NetworkPlugin implements AutoCloseable {
     released.close();
     swarm.close();
     managed.close();
-    server.close();
+    PluginServer server = started;
+    if (server != null) {
+      server.close();
+    }
   }
 }

@@ -3,13 +3,14 @@ package io.meshd.daemon.tasks.plugin;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
-import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,15 +27,13 @@ final class PluginServer implements AutoCloseable {
   private final ApiServer server =
       new ApiServer(new ApiServer.Settings(Map.of(), "1.0", "1.99", Duration.ofMinutes(5)));
 
-  private final Consumer<String> refusals;
+  private final Map<String, Call<byte[]>> calls = new ConcurrentHashMap<>();
+  private volatile Consumer<String> refusals = _ -> {};
+  private volatile @Nullable HeldCalls held;
 
-  PluginServer() {
-    this(_ -> {});
-  }
-
-  /** {@code refusals}: gets the error of each refused call, before Docker does. */
-  PluginServer(Consumer<String> refusals) {
-    this.refusals = refusals;
+  /** {@code listener}: gets the error of each refused call, before Docker does. */
+  void reportRefusalsTo(Consumer<String> listener) {
+    refusals = listener;
   }
 
   /** Handles a call. */
@@ -51,9 +50,7 @@ final class PluginServer implements AutoCloseable {
 
   /** Adds a call that always gets the same answer. */
   void add(String method, Map<String, ?> always) {
-    server
-        .routes()
-        .add(Routes.Access.LOCAL, "POST", "/" + method, exchange -> exchange.respond(200, always));
+    put(method, _ -> always);
   }
 
   /** Adds calls that need no action. */
@@ -74,19 +71,37 @@ final class PluginServer implements AutoCloseable {
   }
 
   <T> void add(String method, Class<T> type, Call<T> call) {
-    server
-        .routes()
-        .add(
-            Routes.Access.LOCAL,
-            "POST",
-            "/" + method,
-            exchange -> exchange.respond(200, answer(method, type, call, exchange)));
+    put(method, body -> call.answer(JsonBody.read(body, type)));
   }
 
-  private <T> Object answer(String method, Class<T> type, Call<T> call, Exchange exchange)
+  /** Adds a call, or replaces its handler. */
+  private void put(String method, Call<byte[]> call) {
+    if (calls.put(method, call) == null) {
+      server
+          .routes()
+          .add(
+              Routes.Access.LOCAL,
+              "POST",
+              "/" + method,
+              exchange -> exchange.respond(200, answer(method, exchange.body(), held)));
+    }
+  }
+
+  private void runDeferred(String method, byte[] body) {
+    try {
+      var _ = answer(method, body, null);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Object answer(String method, byte[] body, @Nullable HeldCalls gate)
       throws InterruptedException {
     try {
-      return call.answer(exchange.json(type));
+      if (gate != null && gate.defer(method, () -> runDeferred(method, body))) {
+        return DONE;
+      }
+      return Objects.requireNonNull(calls.get(method)).answer(body);
     } catch (IOException | ApiException e) {
       LOG.info("network plugin request {} refused: {}", method, e.getMessage());
       refusals.accept(String.valueOf(e.getMessage()));
@@ -108,6 +123,25 @@ final class PluginServer implements AutoCloseable {
    * @throws IOException in one sentence
    */
   void open(Path socket) throws IOException {
+    HeldCalls waiting = held;
+    if (waiting == null) {
+      listen(socket);
+    } else {
+      Thread.ofVirtual().name("held-plugin-calls").start(waiting::release);
+    }
+  }
+
+  /** Listens, but leaves most calls to the handlers that are set at the time of {@link #open}. */
+  void hold(Path socket, Duration limit) throws IOException {
+    held = new HeldCalls(limit);
+    listen(socket);
+  }
+
+  boolean isHolding() {
+    return held != null;
+  }
+
+  private void listen(Path socket) throws IOException {
     DurableFiles.createFolder(Objects.requireNonNull(socket.getParent()));
     server.openUnix(socket);
   }

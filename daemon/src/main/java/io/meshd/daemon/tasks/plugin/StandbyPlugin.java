@@ -2,7 +2,9 @@ package io.meshd.daemon.tasks.plugin;
 
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,9 +18,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Whatever would create something is refused, in words by which {@link MissedStarts} later finds
  * the container. Removals succeed, and {@link OrphanEndpoints} later catches up with them.
+ *
+ * <p>At a boot, it also {@linkplain #hold holds} the calls of a dockerd that starts beside meshd.
  */
 public final class StandbyPlugin implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyPlugin.class);
+
+  /** How long a start of meshd that is slow, or hangs, can delay that of dockerd. */
+  private static final Duration HOLD_LIMIT = Duration.ofSeconds(20);
 
   private final Engine engine;
   private final Path socket;
@@ -51,6 +58,34 @@ public final class StandbyPlugin implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("cannot serve the Docker network plugin: {}", e.getMessage());
     }
+  }
+
+  /** Whether {@link #hold} covers all of dockerd's calls: it omits the {@link ManagedPlugin}. */
+  public boolean canHold() {
+    return !Files.exists(managedFile);
+  }
+
+  /** Keeps {@link HeldCalls} for the {@link NetworkPlugin} that starts next. */
+  public synchronized void hold() {
+    close();
+    try {
+      server = localDrivers("meshd is still starting");
+      server.hold(socket, HOLD_LIMIT);
+    } catch (IOException e) {
+      close();
+      LOG.warn("cannot serve the Docker network plugin: {}", e.getMessage());
+    }
+  }
+
+  /** Stops answering. Returns the server that holds calls, or else a new one. */
+  synchronized PluginServer handOver() {
+    PluginServer next = server;
+    if (next != null && next.isHolding()) {
+      server = null;
+      return next;
+    }
+    close();
+    return new PluginServer();
   }
 
   private static PluginServer localDrivers(String reason) {
