@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
  * Allocates large buffers whose pages take memory only once they are written. An {@link Arena}
  * writes zeros to all of them, although most nodes never fill a batch of the largest frames.
  */
+@SuppressWarnings("restricted") // maps memory of the kernel
 public final class ZeroPages {
   private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
 
