@@ -7,13 +7,27 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One {@code --mount}: {@code type=volume,source=data,target=/data,readonly}. The daemon and the
  * Engine check the source and what the type requires.
+ *
+ * @param resolved whether its source was a path relative to meshctl's working directory
  */
-public record MountSpec(Containers.Mount mount) {
+public record MountSpec(Containers.Mount mount, boolean resolved) {
+  /** Refuses paths of this machine if the daemon is on another one. */
+  public static void requireNodePaths(List<MountSpec> mounts, BooleanSupplier isRemote) {
+    for (MountSpec one : mounts) {
+      if (one.resolved && isRemote.getAsBoolean()) {
+        throw new Failure(
+            "the mount's source %s was resolved on this machine: write the node's absolute path"
+                .formatted(one.mount.source()));
+      }
+    }
+  }
+
   /**
    * @throws IllegalArgumentException in Docker's words
    */
@@ -22,7 +36,7 @@ public record MountSpec(Containers.Mount mount) {
     for (String field : CsvFields.of(text)) {
       reader.read(field);
     }
-    return new MountSpec(reader.mount());
+    return new MountSpec(reader.mount(), reader.resolved);
   }
 
   /**
@@ -31,6 +45,7 @@ public record MountSpec(Containers.Mount mount) {
    */
   private static final class Reader {
     private String type = "volume";
+    private boolean resolved;
     private @Nullable String source;
     private String target = "";
     private @Nullable Boolean readOnly;
@@ -63,7 +78,10 @@ public record MountSpec(Containers.Mount mount) {
       String value = field.substring(equals + 1);
       switch (key) {
         case "type" -> type = value.toLowerCase(Locale.ROOT);
-        case "source", "src" -> source = absolute(value);
+        case "source", "src" -> {
+          source = absolute(value);
+          resolved = !value.equals(source);
+        }
         case "target", "dst", "destination" -> target = value;
         case "readonly", "ro" -> readOnly = parseBool(key, value);
         case "consistency" -> consistency = value.toLowerCase(Locale.ROOT);

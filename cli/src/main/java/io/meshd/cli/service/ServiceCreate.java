@@ -10,6 +10,7 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.KeyValue;
+import io.meshd.cli.grammar.MountSpec;
 import io.meshd.cli.grammar.NetworkSpec;
 import io.meshd.cli.grammar.PayloadSpec;
 import io.meshd.cli.grammar.PlacementPreference;
@@ -116,6 +117,7 @@ public final class ServiceCreate extends CliCommand {
 
   @Override
   public int run() {
+    MountSpec.requireNodePaths(lists.mounts, () -> api().isRemote());
     ObjectNode spec = spec();
     PayloadReferences.SECRETS.edit(new SpecTree(spec), List.of(), secrets, api());
     PayloadReferences.CONFIGS.edit(new SpecTree(spec), List.of(), configs, api());

@@ -107,6 +107,7 @@ public final class ServiceRun extends CliCommand {
 
   @Override
   public int run() {
+    MountSpec.requireNodePaths(mounts, () -> api().isRemote());
     flags.checkTerminal();
     if (!compose && !(files.isEmpty() && envFiles.isEmpty())) {
       throw new Failure("--compose-file and --env-file need --compose");

@@ -13,6 +13,7 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.KeyValue;
+import io.meshd.cli.grammar.MountSpec;
 import io.meshd.cli.grammar.NetworkSpec;
 import io.meshd.cli.grammar.PayloadSpec;
 import io.meshd.cli.grammar.PlacementPreference;
@@ -160,6 +161,7 @@ public final class ServiceUpdate extends CliCommand {
 
   @Override
   public int run() {
+    MountSpec.requireNodePaths(lists.mountAdd, () -> api().isRemote());
     String name = argument(0);
     VersionedChange.make(() -> change(name)).forEach(session().err()::println);
     out().println(name);

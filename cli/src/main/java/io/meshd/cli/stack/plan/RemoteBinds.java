@@ -56,7 +56,7 @@ public final class RemoteBinds {
                 .formatted(source, source(replaced), FLAG));
       } else if (!isKnown(source) && !isLiteral(source)) {
         errors.add(
-            "%s is a new or changed bind source that was resolved on this machine: deploy on the node, write the node's absolute path in the file without variables, or add %s if the node has this very path"
+            "%s is a new or changed bind source that may have been resolved on this machine: deploy on the node, write the node's absolute path without variables in a regular file or standard input, or add %s if the node has this very path"
                 .formatted(source, FLAG));
       }
     }
@@ -79,7 +79,9 @@ public final class RemoteBinds {
               .map(text -> Path.of(text).normalize())
               .toList();
     }
-    return literal.contains(source);
+    // Another program, such as docker stack config, may have resolved the file's paths already.
+    Path here = Path.of("").toAbsolutePath();
+    return literal.contains(source) && !(here.getNameCount() > 0 && source.startsWith(here));
   }
 
   /** The sources in both of the mounts' syntaxes. An anchor may define them anywhere in a file. */
@@ -88,10 +90,15 @@ public final class RemoteBinds {
         node.isArray()
             ? node.valueStream()
                 .map(JsonNode::asText)
-                .filter(text -> text.contains(":/"))
+                .filter(text -> text.contains(":"))
                 .map(text -> text.split(":", 2)[0])
             : Stream.of(node.path("source").asText());
-    return Stream.concat(own, node.valueStream().flatMap(RemoteBinds::written));
+    Stream<String> anchored =
+        node.propertyStream()
+            .filter(field -> field.getKey().startsWith("x-"))
+            .map(field -> field.getValue().asText().split(":", 2)[0]);
+    return Stream.concat(
+        Stream.concat(own, anchored), node.valueStream().flatMap(RemoteBinds::written));
   }
 
   private static Stream<JsonNode> binds(JsonNode spec) {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.meshd.api.Json;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,9 @@ class RemoteBindsTest {
   void newSourceMustBeLiteral() throws IOException {
     assertEquals("", errors(true, "'/srv/new/:/data:ro'", "/srv/new"));
     assertEquals("", errors(true, "{source: /srv/new, target: /data}", "/srv/new"));
+    assertEquals("", errors(true, "'/srv/new:${TARGET}'", "/srv/new"));
+    String here = Path.of("data").toAbsolutePath().toString();
+    assertTrue(errors(true, "'" + here + ":/data'", here).contains("is a new"));
     assertTrue(errors(true, "{source: ../data, target: /data}", "/data").contains("is a new"));
   }
 }
