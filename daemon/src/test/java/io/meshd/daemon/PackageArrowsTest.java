@@ -108,7 +108,7 @@ class PackageArrowsTest {
       host.linux:
       host.log:           host.systemd
       host.socket:        host.disk host.link host.linux
-      host.systemd:
+      host.systemd:       host.linux
       http:               host.epoll host.socket
       network.dns:        host.epoll host.firewall host.link host.linux state state.template
                           state.view

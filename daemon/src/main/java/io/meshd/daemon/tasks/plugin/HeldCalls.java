@@ -1,11 +1,11 @@
 package io.meshd.daemon.tasks.plugin;
 
+import io.meshd.dataplane.sys.thread.ChangeSignal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,10 +37,11 @@ final class HeldCalls {
           "IpamDriver.ReleasePool");
 
   private final long deadline;
+  private final ChangeSignal changed = new ChangeSignal();
 
   // Guarded by this.
   private final Queue<Runnable> removals = new ArrayDeque<>();
-  private boolean released;
+  private volatile boolean released;
 
   /** {@code limit}: counted from now, for all calls together. */
   HeldCalls(Duration limit) {
@@ -54,17 +55,15 @@ final class HeldCalls {
    * @return whether the call was taken
    * @throws IOException after the time limit
    */
-  synchronized boolean defer(String method, Runnable later)
-      throws IOException, InterruptedException {
-    if (!released && REMOVALS.contains(method)) {
-      return removals.add(later);
-    }
-    while (!released && !QUERIES.contains(method)) {
-      long left = deadline - System.nanoTime();
-      if (left <= 0) {
-        throw new IOException(MissedStarts.NOT_READY + "meshd is still starting");
+  boolean defer(String method, Runnable later) throws IOException, InterruptedException {
+    synchronized (this) {
+      if (!released && REMOVALS.contains(method)) {
+        return removals.add(later);
       }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+    if (!released && !QUERIES.contains(method) && !changed.await(left, () -> released)) {
+      throw new IOException(MissedStarts.NOT_READY + "meshd is still starting");
     }
     return false;
   }
@@ -79,7 +78,7 @@ final class HeldCalls {
   private synchronized @Nullable Runnable nextOrRelease() {
     if (removals.isEmpty()) {
       released = true;
-      notifyAll();
+      changed.signal();
     }
     return removals.poll();
   }
