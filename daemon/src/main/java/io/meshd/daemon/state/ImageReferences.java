@@ -28,6 +28,15 @@ public final class ImageReferences {
         of(task.spec()), Stream.ofNullable(task.status().imageId()).filter(id -> !id.isEmpty()));
   }
 
+  /** Whether two references name the same repository. */
+  public static boolean shareRepository(String one, String other) {
+    return repository(one).equals(repository(other));
+  }
+
+  private static String repository(String reference) {
+    return key(reference.replaceFirst("@.*", "")).replaceFirst(":[^:]*$", "");
+  }
+
   /**
    * A text that all spellings of a reference share: its digest or ID alone, or else its short name
    * with a tag.

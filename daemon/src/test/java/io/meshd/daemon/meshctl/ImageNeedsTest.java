@@ -2,6 +2,7 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.rest.image.ImageNeeds;
 import io.meshd.daemon.state.format.Command;
@@ -80,9 +81,10 @@ class ImageNeedsTest extends ReleaseOnSimulation {
 
   @Test
   void specThatAStackRollbackRestoresIsNeeded() {
-    String file = "web: {Script: v1, TaskTemplate: {ContainerSpec: {Image: 'app:%d'}}}";
+
     for (int version = 1; version <= 3; version++) {
-      givenStack(file.formatted(version));
+      givenStack(
+          "web: {Script: v1, TaskTemplate: {ContainerSpec: {Image: 'app:%d'}}}".formatted(version));
     }
     update("s_web", "--force");
     update("s_web", "--replicas 2");
@@ -113,6 +115,17 @@ class ImageNeedsTest extends ReleaseOnSimulation {
 
     machine.done(new Command.ForgetVolumes(simulation.at(), "n2", List.of("rows")));
     assertEquals(List.of(), versions());
+  }
+
+  @Test
+  void serviceWithDataNeedsAllItsVersionsWhileItsUpdateFails() {
+    create("db", DATA, "app:1");
+    update("db", "--image app:2 --args exit=1");
+    update("db", "--image app:3");
+    assertTrue(needs("app:1") && needs("app@" + DIGEST));
+    assertFalse(needs("other:1"));
+    update("db", "--image app:4 --args v1");
+    assertEquals(List.of(3, 4), versions());
   }
 
   @Test

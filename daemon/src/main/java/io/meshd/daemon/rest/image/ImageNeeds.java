@@ -10,6 +10,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ImageReferences;
+import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.volume.LastImages;
 import java.io.IOException;
@@ -43,8 +44,12 @@ public final class ImageNeeds {
     if (CommandFormat.agreed(cluster.control().state()) < CommandFormat.LAST_IMAGES) {
       throw new IOException("not all managers are upgraded, so none can tell which are needed");
     }
-    byte[] response = CALL.askLeader(cluster, new Image(id, List.copyOf(names)));
-    return Json.MAPPER.readTree(response).asBoolean(true);
+    try {
+      byte[] response = CALL.askLeader(cluster, new Image(id, List.copyOf(names)));
+      return Json.MAPPER.readTree(response).asBoolean(true);
+    } catch (IOException e) {
+      throw new IOException("no leader has said which images are needed", e);
+    }
   }
 
   private static void respond(Exchange exchange, ClusterState state) {
@@ -81,6 +86,15 @@ public final class ImageNeeds {
                     keys.contains(ImageReferences.key(reference))
                         || id.startsWith(reference)
                         || id.startsWith("sha256:" + reference))
-        || LastImages.include(state, keys);
+        || LastImages.include(state, keys)
+        || state.services().values().stream().anyMatch(service -> mayReturnTo(service, names));
+  }
+
+  /** After several failed updates, no stored spec has the version that opens a service's data. */
+  private static boolean mayReturnTo(ServiceRecord service, List<String> names) {
+    String image = RegistryAuth.imageOf(service.spec().taskTemplate());
+    return service.updatePaused()
+        && LastImages.writesToStorage(service)
+        && names.stream().anyMatch(name -> ImageReferences.shareRepository(name, image));
   }
 }

@@ -89,7 +89,8 @@ public final class LastImages {
     return changed;
   }
 
-  private static boolean writesToStorage(ServiceRecord service) {
+  /** Whether the service may have data that opens only with a certain image. */
+  public static boolean writesToStorage(ServiceRecord service) {
     return !ServiceSpecs.job(service.spec())
         && !DisposableData.isSet(service.spec().labels())
         && ServiceSpecs.mounts(service.spec().taskTemplate()).stream()

@@ -75,8 +75,11 @@ public final class ImageCleanup implements AutoCloseable {
   /** Held for writing during a removal, so that no task finds an image which is about to go. */
   private final ReadWriteLock removal = new ReentrantReadWriteLock(true);
 
-  /** The IDs of mounted images by container and reference, as first seen: a tag may move. */
-  private Map<String, String> mounts = Map.of();
+  /**
+   * The IDs of mounted images by container and reference, as first seen: a tag may move. Null
+   * before the first pass.
+   */
+  private @Nullable Map<String, Set<String>> mounts;
 
   private volatile Leader leader = (_, _) -> true;
 
@@ -205,7 +208,7 @@ public final class ImageCleanup implements AutoCloseable {
   /** The Engine does not protect an image that is only mounted from a removal by its ID. */
   private Set<String> usedByContainers() throws IOException {
     Set<String> used = new HashSet<>();
-    Map<String, String> mounted = new HashMap<>();
+    Map<String, Set<String>> mounted = new HashMap<>();
     for (JsonNode container : calls.get("/containers/json?all=true")) {
       String id = container.path("ImageID").asText();
       used.add(id);
@@ -216,15 +219,24 @@ public final class ImageCleanup implements AutoCloseable {
         if (mount.path("Type").asText().equals("image")) {
           String reference = mount.path("Name").asText();
           String key = container.path("Id").asText() + " " + reference;
-          JsonNode image = mounts.containsKey(key) ? null : inspect(reference);
-          mounted.put(
-              key, image == null ? mounts.getOrDefault(key, reference) : image.path("Id").asText());
+          Set<String> known = mounts == null ? null : mounts.get(key);
+          mounted.put(key, known == null ? candidates(reference) : known);
         }
       }
     }
     mounts = mounted;
-    used.addAll(mounted.values());
+    mounted.values().forEach(used::addAll);
     return used;
+  }
+
+  /** A container from before this daemon's start may mount any image that has had the tag. */
+  private Set<String> candidates(String reference) throws IOException {
+    Set<String> ids = new HashSet<>(mounts == null ? pulled.named(reference) : Set.of());
+    JsonNode image = inspect(reference);
+    if (image != null) {
+      ids.add(image.path("Id").asText());
+    }
+    return ids;
   }
 
   private void removeWhileFull(List<String> old, Instant unusedAt)

@@ -45,7 +45,7 @@ public final class KeptImages implements AutoCloseable {
   private void pass() throws IOException {
     Set<String> references = needed;
     try {
-      tagOnly(references, isLast);
+      tagOnly(references, image -> isLast.test(image.path("Id").asText()));
     } catch (IOException e) {
       if (!references.isEmpty() && !(e instanceof NoEngineException)) {
         throw e;
@@ -56,7 +56,7 @@ public final class KeptImages implements AutoCloseable {
     }
   }
 
-  private void tagOnly(Set<String> references, Predicate<String> stays) throws IOException {
+  private void tagOnly(Set<String> references, Predicate<JsonNode> stays) throws IOException {
     if (!EngineLabels.keepsImagesInContainerd(calls.get("/info").path("DriverStatus"))) {
       return;
     }
@@ -78,9 +78,7 @@ public final class KeptImages implements AutoCloseable {
     for (JsonNode image : calls.get("/images/json")) {
       for (JsonNode name : image.path("RepoTags")) {
         String tag = EngineImages.tag(name.asText());
-        if (tag.matches(NAME + "-\\p{XDigit}{12}")
-            && !wanted.contains(tag)
-            && !stays.test(image.path("Id").asText())) {
+        if (tag.matches(NAME + "-\\p{XDigit}{12}") && !wanted.contains(tag) && !stays.test(image)) {
           // An image goes with its last tag. With force, a container's image only loses the name.
           calls.delete("/images/" + name.asText() + "?force=true");
         }
@@ -88,12 +86,21 @@ public final class KeptImages implements AutoCloseable {
     }
   }
 
-  /** Removes all tags, for a node that leaves its cluster. */
+  private static boolean wouldLosePulledImage(JsonNode image) {
+    return PulledImages.namesOf(image).stream()
+        .filter(PulledImages::isTag)
+        .allMatch(
+            name -> EngineImages.tag(name).startsWith(NAME + "-") && !name.startsWith(NAME + ":"));
+  }
+
+  /**
+   * Removes the tags, for a node that leaves its cluster. Its data stays, so pulled images do too.
+   */
   public void release() throws IOException {
     loop.close();
     if (!needed.isEmpty()) {
       try {
-        tagOnly(Set.of(), _ -> false);
+        tagOnly(Set.of(), KeptImages::wouldLosePulledImage);
       } catch (NoEngineException _) {
         // They go when the node is in a cluster again.
       }

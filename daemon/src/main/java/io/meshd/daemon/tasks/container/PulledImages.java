@@ -1,9 +1,11 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.state.ImageReferences;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -92,6 +94,16 @@ final class PulledImages {
 
   synchronized Set<String> ids() {
     return Set.copyOf(images.keySet());
+  }
+
+  /** The IDs of the images to which a pull has given that name. */
+  synchronized Set<String> named(String reference) {
+    String key = ImageReferences.key(reference);
+    return Set.copyOf(
+        Maps.filterValues(
+                images,
+                image -> image.names.stream().map(ImageReferences::key).anyMatch(key::equals))
+            .keySet());
   }
 
   synchronized void markUsed(String id) {
