@@ -1,10 +1,10 @@
 package io.meshd.dataplane.lb;
 
-import io.meshd.dataplane.sys.ZeroPages;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.InternetChecksum;
 import io.meshd.dataplane.wire.Ipv4Header;
 import io.meshd.dataplane.wire.TcpHeader;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -21,7 +21,7 @@ final class SynStore {
 
   private static final int ENTRY = 136;
 
-  private final MemorySegment frames = ZeroPages.allocate((long) ENTRIES * ENTRY);
+  private final MemorySegment frames = Arena.ofAuto().allocate((long) ENTRIES * ENTRY, 64);
   private final int[] flows = new int[ENTRIES];
   private final int[] words = new int[ENTRIES];
   private final int[] lengths = new int[ENTRIES];
