@@ -74,7 +74,9 @@ final class UnixSocketFile {
     Path folder = Objects.requireNonNull(path.getParent());
     Files.createDirectories(folder);
     Files.deleteIfExists(bindPath());
-    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+    // dockerd creates an empty directory in place of a missing socket that a container mounts.
+    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)
+        || (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) && path.toFile().delete())) {
       return;
     }
     // S_IFSOCK of stat(2): only a socket may be deleted.

@@ -132,7 +132,7 @@ public final class Node implements AutoCloseable {
 
   /** At a boot, lets dockerd start while the node loads its state. Needs the firewall's rules. */
   private void admitDocker(Runnable startDocker) throws IOException {
-    if (!roles.files().keptSinceBoot() && standby.canHold()) {
+    if (!roles.files().keptSinceBoot() && standby.canHold(NodeTasks.bindingsFile(config))) {
       api.createSockets();
       standby.hold();
       LOG.info("firewall rules and sockets are ready for Docker");

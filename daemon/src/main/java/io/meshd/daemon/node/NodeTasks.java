@@ -146,7 +146,7 @@ final class NodeTasks implements AutoCloseable {
                   config.pluginSocket(),
                   config.dockerSocket(),
                   config.socket(),
-                  config.dataDir().resolve("docker-networks.json"),
+                  bindingsFile(config),
                   config.dataDir().resolve("docker-plugin.json")),
               states,
               forwarding.loop().served(),
@@ -174,6 +174,10 @@ final class NodeTasks implements AutoCloseable {
         id -> registryAuth(role.get().state().tasks().get(id)),
         new TaskPayloads(() -> role.get().state()),
         new LocalSlots(role.get().identity().nodeId(), () -> role.get().state()));
+  }
+
+  static Path bindingsFile(MeshdConfig config) {
+    return config.dataDir().resolve("docker-networks.json");
   }
 
   static Path containerDirectory(MeshdConfig config) {

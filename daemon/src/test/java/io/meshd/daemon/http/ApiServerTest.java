@@ -549,6 +549,12 @@ class ApiServerTest {
     second.close();
     assertFalse(Files.exists(stale));
 
+    Path mountPoint = Files.createDirectory(folder.resolve("empty"));
+    try (ApiServer replacing = new ApiServer(settings())) {
+      replacing.openUnix(mountPoint);
+      assertEquals(404, RawHttpClient.call(mountPoint, "GET", "/x", "").status());
+    }
+
     Path file = Files.writeString(folder.resolve("file"), "precious");
     try (ApiServer third = new ApiServer(settings())) {
       IOException kept = assertThrows(IOException.class, () -> third.openUnix(file));

@@ -34,11 +34,17 @@ final class MissedStarts implements AutoCloseable {
   static final String NOT_READY = FixedText.PLUGIN_NOT_READY.text();
 
   /**
-   * Parts of dockerd's errors while meshd does not run: before meshd's first start, and after it
-   * (moby, plugin/store.go and pkg/plugins/client.go).
+   * Parts of dockerd's errors while meshd does not run: before meshd's first start, after it, and
+   * if it exits during a call (moby, plugin/store.go and pkg/plugins/client.go).
    */
   private static final List<String> NO_PLUGIN =
-      List.of("plugin \"meshd\" not found", "plugins/meshd.sock: connect: ");
+      List.of(
+          "plugin \"meshd\" not found",
+          "plugins/meshd.sock: connect: ",
+          "meshd.sock/IpamDriver.",
+          "meshd.sock/NetworkDriver.",
+          "plugin.moby.localhost/IpamDriver.",
+          "plugin.moby.localhost/NetworkDriver.");
 
   private static final Set<String> POLICIES = Set.of("always", "unless-stopped", "on-failure");
   private static final String SHARED = "container:";

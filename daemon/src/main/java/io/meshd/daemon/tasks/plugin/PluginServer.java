@@ -71,7 +71,15 @@ final class PluginServer implements AutoCloseable {
   }
 
   <T> void add(String method, Class<T> type, Call<T> call) {
-    put(method, body -> call.answer(JsonBody.read(body, type)));
+    put(
+        method,
+        body -> {
+          if (body.length == 0) { // dockerd repeats a call that was cut off without its body
+            throw new IOException(
+                MissedStarts.NOT_READY + "meshd has restarted during this request");
+          }
+          return call.answer(JsonBody.read(body, type));
+        });
   }
 
   /** Adds a call, or replaces its handler. */

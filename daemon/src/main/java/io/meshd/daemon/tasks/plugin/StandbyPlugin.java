@@ -60,9 +60,14 @@ public final class StandbyPlugin implements AutoCloseable {
     }
   }
 
-  /** Whether {@link #hold} covers all of dockerd's calls: it omits the {@link ManagedPlugin}. */
-  public boolean canHold() {
-    return !Files.exists(managedFile);
+  /**
+   * Whether {@link #hold} is safe. It omits the {@link ManagedPlugin}. And the endpoints of the
+   * user's containers, which remain after a power cut, must really be removed before dockerd asks
+   * for their addresses again.
+   */
+  public boolean canHold(Path bindingsFile) throws IOException {
+    return !Files.exists(managedFile)
+        && new Bindings(bindingsFile).endpoints().stream().allMatch(one -> one.taskId() != null);
   }
 
   /** Keeps {@link HeldCalls} for the {@link NetworkPlugin} that starts next. */
