@@ -15,7 +15,7 @@ public final class ImageReferences {
   public static Stream<String> of(Services.TaskSpec task) {
     Stream<String> mounted =
         ServiceSpecs.mounts(task).stream()
-            .filter(mount -> "image".equals(mount.type()))
+            .filter(mount -> mount != null && "image".equals(mount.type()))
             .map(Containers.Mount::source)
             .flatMap(Stream::ofNullable);
     return Stream.concat(Stream.of(RegistryAuth.imageOf(task)), mounted)

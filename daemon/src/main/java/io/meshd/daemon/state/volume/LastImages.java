@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -94,6 +95,7 @@ public final class LastImages {
     return !ServiceSpecs.job(service.spec())
         && !DisposableData.isSet(service.spec().labels())
         && ServiceSpecs.mounts(service.spec().taskTemplate()).stream()
+            .filter(Objects::nonNull) // a corrupt service must stay removable
             .anyMatch(mount -> SlotSource.isStorage(mount) && SlotSource.isWritable(mount));
   }
 
