@@ -10,7 +10,7 @@ new ResizeObserver(() => main.style.setProperty('--header', `${header.offsetHeig
 // Browsers consider an element behind the header visible.
 main.addEventListener('focusin', ({ target }) => {
   if (!restoring && target.matches(':focus-visible') && target.getBoundingClientRect().top < header.offsetHeight) {
-    target.scrollIntoView({ behavior: 'instant' });
+    target.scrollIntoView();
   }
 });
 

@@ -195,7 +195,7 @@ function firstHit() {
 find('#search').addEventListener('input', (event) => {
   search(event.target.value);
   const hit = firstHit();
-  (hit?.closest('section') ?? hit)?.scrollIntoView({ behavior: 'instant' });
+  (hit?.closest('section') ?? hit)?.scrollIntoView();
 });
 
 find('#search').addEventListener('keydown', (event) => {
@@ -212,7 +212,7 @@ for (const more of document.querySelectorAll('#findings button')) {
     // The keyboard continues with the findings that have appeared.
     const next = more.parentElement.querySelectorAll('li:not([hidden]) a')[FIRST_FINDINGS];
     if (next) focusOn(next);
-    else more.scrollIntoView({ block: 'nearest', behavior: 'instant' });
+    else more.scrollIntoView({ block: 'nearest' });
   });
 }
 
