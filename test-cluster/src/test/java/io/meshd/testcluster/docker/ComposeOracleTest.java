@@ -65,6 +65,8 @@ class ComposeOracleTest {
     RUNS_AFTER_REBOOT("It runs again if it ran before"),
     /** So neither service has dependencies or a hostname. */
     RUN("only warns of stopped dependencies"),
+    /** So no step writes a long log. */
+    LOG_LIMIT("five files of 20 MB"),
     /** So no step edits a secret's file. */
     COPIED_SECRETS("It takes effect at the next deploy"),
     /** So no step renames a service. */

@@ -208,7 +208,10 @@ class ComposeProjectsTest {
         "demo_store is tied to n1",
         "8080->80/tcp on all nodes",
         "its image's volume at /uncovered");
-    assertIterableEquals(underCompose, containers("com.docker.swarm.service.name=demo_"));
+    String limited = "\"Config\":{\"max-file\":\"5\",\"max-size\":\"20m\"}";
+    assertIterableEquals(
+        underCompose.stream().map(seen -> seen.replace("\"Config\":{}", limited)).toList(),
+        containers("com.docker.swarm.service.name=demo_"));
   }
 
   @Test
