@@ -141,8 +141,11 @@ public final class ImageCleanup implements AutoCloseable {
   @Nullable JsonNode beforePull() throws IOException {
     try {
       return settings.limit == null ? null : list();
-    } catch (RefusedException e) {
-      // One corrupt image can fail the list, which must not keep tasks from starting.
+    } catch (IOException e) {
+      if (e instanceof NoEngineException || Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+      // A corrupt image or a slow disk can fail the list, which must not keep tasks from starting.
       LOG.warn(
           "cannot list the images, so a pulled one will not be cleaned up: {}", e.getMessage());
       return null;

@@ -93,6 +93,29 @@ class EngineImagesTest {
   }
 
   @Test
+  void listOfImagesThatBreaksOffPreventsNoPull(@TempDir Path directory) throws IOException {
+    release.countDown();
+    images.add("app:latest");
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/images/json",
+            call -> {
+              try (var out = call.stream(200, "application/json")) {
+                out.write('[');
+              }
+            });
+    try (ImageCleanup recording =
+        new ImageCleanup(
+            calls.engine(), directory.resolve("pulled"), ImageCleanup.Settings.DEFAULT)) {
+      new EngineImages(calls, recording, Duration.ofMinutes(5)).ensure("app:latest", null, _ -> {});
+    }
+    assertEquals(List.of("app latest"), pulled);
+  }
+
+  @Test
   void registryIsAskedForTagAndNotForDigest() throws IOException {
     release.countDown();
     images.addAll(List.of("app:latest", "app:latest" + DIGEST));
