@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ public final class WaitFor {
 
   private static final String ANY_STACK = "service/";
   private static final int MAX_NAMES = 64;
+  private static final Pattern NAME = Pattern.compile("(service/)?[a-z0-9][a-z0-9_-]{0,62}");
 
   private WaitFor() {}
 
@@ -28,8 +30,7 @@ public final class WaitFor {
   static List<String> parse(String text) {
     List<String> items =
         SettingValues.items(SettingValues.trim(text).toLowerCase(Locale.ROOT), "/");
-    if (items.size() > MAX_NAMES
-        || !items.stream().allMatch(item -> item.matches("(service/)?[a-z0-9][a-z0-9_-]{0,62}"))) {
+    if (items.size() > MAX_NAMES || !items.stream().allMatch(NAME.asMatchPredicate())) {
       throw new IllegalArgumentException(
           "use up to " + MAX_NAMES + " names of services, as in db, cache, service/other_db");
     }

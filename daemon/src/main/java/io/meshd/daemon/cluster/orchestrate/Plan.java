@@ -33,6 +33,10 @@ final class Plan {
   private final String serviceId;
   private final @Nullable ServiceRecord service;
   private final Instant now;
+
+  /** The latest plausible creation time of a task. As text, because sorting compares it often. */
+  private final String latestCreation;
+
   private final Ids ids;
   private final Set<Step> delayed;
   private final Set<Step> steps = EnumSet.noneOf(Step.class);
@@ -57,6 +61,7 @@ final class Plan {
     this.serviceId = serviceId;
     this.service = service;
     this.now = now;
+    latestCreation = Times.format(now.plus(CLOCK_TOLERANCE));
     this.ids = ids;
     this.delayed = delayed;
   }
@@ -78,16 +83,13 @@ final class Plan {
    * counts as long past, so that nothing waits for it.
    */
   Instant time(String text) {
-    return inFuture(text) ? now.minus(Duration.ofDays(1)) : Times.parse(text, now);
-  }
-
-  private boolean inFuture(String text) {
-    return Times.parse(text, now).isAfter(now.plus(CLOCK_TOLERANCE));
+    Instant time = Times.parse(text, now);
+    return time.isAfter(now.plus(CLOCK_TOLERANCE)) ? now.minus(Duration.ofDays(1)) : time;
   }
 
   /** Whether a leader with a wrong clock created the task, so that its time is in the future. */
   boolean misdated(TaskRecord task) {
-    return inFuture(task.createdAt());
+    return task.createdAt().compareTo(latestCreation) > 0;
   }
 
   /** The order of creation, the newest task first. Misdated tasks count as the oldest. */
