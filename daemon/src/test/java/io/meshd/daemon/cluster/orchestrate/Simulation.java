@@ -77,6 +77,10 @@ public final class Simulation {
   /** When the leader or a node has something to do next, as of the last round. */
   private Instant wakeAt = Instant.MAX;
 
+  // The state's version and the time at the last comparison of the leader's decision.
+  private long comparedVersion = -1;
+  private Instant comparedAt = Instant.EPOCH;
+
   /** A cluster with numbered task IDs, whose nodes react immediately. */
   Simulation(int nodes) {
     this(TestCluster.of(nodes), "task%04d"::formatted, () -> Duration.ZERO);
@@ -131,8 +135,18 @@ public final class Simulation {
     return Times.format(now);
   }
 
-  /** The leader's decision, which must be the same as if it looked at every service. */
+  /**
+   * The leader's decision, which must be the same as if it looked at every service. While nothing
+   * changes and nothing is due, the two are compared once a second.
+   */
   Decisions.Decision decide() {
+    if (cluster.state().version() == comparedVersion
+        && now.isBefore(wakeAt)
+        && Duration.between(comparedAt, now).toSeconds() == 0) {
+      return leader.decide(cluster.state(), now);
+    }
+    comparedVersion = cluster.state().version();
+    comparedAt = now;
     int before = next;
     Decisions.Decision complete = decisions().decide(cluster.state(), now);
     next = before;

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,12 +29,14 @@ public record TaskScript(
     Duration unhealthy,
     @Nullable List<String> mountData) {
   static final Duration NEVER = Duration.ofDays(100_000);
-  private static final TaskScript DEFAULT = parse("");
+
+  /** The simulation asks for each task's script at every step. */
+  private static final Map<String, TaskScript> PARSED = new ConcurrentHashMap<>();
 
   /** Reads the script from the task's arguments, so that an update or a rollback changes it. */
   public static TaskScript of(TaskRecord task) {
     List<String> args = task.spec().containerSpec().args();
-    return args == null ? DEFAULT : parse(String.join(" ", args));
+    return parse(args == null ? "" : String.join(" ", args));
   }
 
   /**
@@ -50,6 +53,10 @@ public record TaskScript(
    * </ul>
    */
   public static TaskScript parse(String text) {
+    return PARSED.computeIfAbsent(text, TaskScript::parseWords);
+  }
+
+  private static TaskScript parseWords(String text) {
     Map<String, String> words = new HashMap<>();
     for (String word : text.split(" ", -1)) {
       assertTrue(
