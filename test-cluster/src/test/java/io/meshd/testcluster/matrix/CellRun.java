@@ -126,6 +126,7 @@ final class CellRun {
     awaitNone("unhealthy nodes and services", services::unhealthy);
     noteTime("nodes and services were healthy");
     awaitNone("failing clients", clients::failing);
+    clients.stop(); // their load would delay the responses that doctor waits for
     awaitNone("findings of doctor", () -> nodes.doctor(manager));
     noteTime("all had healed");
   }

@@ -26,6 +26,9 @@ final class ClientLoop {
   /** What it means if a request times out, and if it fails in another way. */
   record Meaning(Effect ofTimeout, Effect ofError) {}
 
+  /** The pause between new connections. The short form must leave CPU time on a slow machine. */
+  private static final int PAUSE_MILLIS = Boolean.getBoolean("meshd.long") ? 300 : 700;
+
   final String name;
   private final Meaning meaning;
   private final List<Sample> samples = new CopyOnWriteArrayList<>();
@@ -57,7 +60,7 @@ final class ClientLoop {
           stop();
         }
       }
-      LockSupport.parkNanos(Duration.ofMillis(oneConnection ? 1000 : 300).toNanos());
+      LockSupport.parkNanos(Duration.ofMillis(oneConnection ? 1000 : PAUSE_MILLIS).toNanos());
     }
   }
 

@@ -153,9 +153,13 @@ final class MatrixClients implements Closeable {
         .filter(sample -> sample.effect() != null);
   }
 
+  void stop() {
+    loops.forEach(ClientLoop::stop);
+  }
+
   @Override
   public void close() throws IOException {
-    loops.forEach(ClientLoop::stop);
+    stop();
     for (ClientSocket connection : connections) {
       connection.close();
     }

@@ -178,7 +178,7 @@ final class MatrixCluster implements AutoCloseable {
   List<String> doctor(String manager) {
     return Diagnosis.findings(
         new NodeApi(cluster.state(), manager)
-            .ask("GET", Paths.DOCTOR, null, Duration.ofSeconds(35)));
+            .ask("GET", Paths.DOCTOR, null, Duration.ofSeconds(60)));
   }
 
   /** Returns those of the list that the dashboard, monitor and the metrics show. */

@@ -34,7 +34,12 @@ final class MatrixServices {
   /** On every node, a network namespace on the overlay. */
   static final String CLIENT_NAMESPACE = "/run/netns/client";
 
-  private static final Duration LIMIT = Duration.ofSeconds(45);
+  /**
+   * The long form checks how soon the cluster heals. The short form runs on any machine: five nodes
+   * with their clients can saturate two slow cores, and one run of doctor then takes 40 seconds.
+   */
+  private static final Duration LIMIT =
+      Duration.ofSeconds(Boolean.getBoolean("meshd.long") ? 45 : 150);
 
   private final MatrixCluster nodes;
   private final NodeMeshctl manager;
