@@ -62,6 +62,13 @@ class BuildVersionTest {
   }
 
   @Test
+  void releasesWithTwoDigitsAreNewerForDpkg() throws Exception {
+    String tenth = version("first", "", "0.10.0");
+    assertOlder(version("first", "", "0.9.0"), tenth);
+    assertOlder(tenth, version("first", "", "0.11.0"));
+  }
+
+  @Test
   void clonesAndArchivesOfOneCommitHaveSameVersion() throws Exception {
     sh("git clone -q first second; mkdir third; git -C first archive HEAD | tar -x -C third");
     assertEquals(versionIn("first"), versionIn("second"));

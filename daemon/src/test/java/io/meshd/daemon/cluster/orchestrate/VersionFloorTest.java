@@ -1,9 +1,11 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Nodes;
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.TestCluster;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that are older than the previous release. UpgradeTest has a real one. */
@@ -36,6 +39,24 @@ class VersionFloorTest {
         last.replaceFirst(" \\S+ ", " "),
         VersionFloor.RELEASE + " " + VersionFloor.FORMAT,
         "follow \"After a release\" in CONTRIBUTING.md");
+  }
+
+  /** As text, 0.10.0 would sort before 0.9.0. */
+  @ParameterizedTest
+  @CsvSource({"0.9.0, -1, true", "0.9.0, 0, false", "0.10.0, 1, false", "0.11.0, 2, false"})
+  void formatDecidesWhetherANodeIsTooOldAndNotItsVersionText(
+      String version, int formatsAboveFloor, boolean tooOld) {
+    TestCluster cluster = TestCluster.of(2);
+    Nodes.NodeDescription old = requireNonNull(cluster.state().nodes().get("n2")).description();
+    Nodes.Engine engine =
+        new Nodes.Engine(version, format(VersionFloor.FORMAT + formatsAboveFloor));
+    cluster.done(
+        new Command.DescribeNode(
+            TestCluster.AT,
+            "n2",
+            new Nodes.NodeDescription(old.hostname(), old.platform(), old.resources(), engine)));
+
+    assertEquals(tooOld ? "host2" : "", CommandFormat.tooOldNodes(cluster.state()));
   }
 
   @ParameterizedTest

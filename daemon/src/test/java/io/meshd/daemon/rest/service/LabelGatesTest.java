@@ -41,7 +41,8 @@ final class LabelGatesTest extends ApiOnSocket {
     older.describe("n1", CommandFormat.labels());
     assertRefused(
         400,
-        "rpc error: code = FailedPrecondition desc = this change requires Raft log format 18, but meshd on host2 is older than 0.9: upgrade it there, or remove the node",
+        "rpc error: code = FailedPrecondition desc = this change requires Raft log format %s, but meshd on host2 is older than %s: upgrade it there, or remove the node"
+            .formatted(CommandFormat.STOPPED_SERVICES, VersionFloor.RELEASE),
         "POST",
         "/services/create",
         stoppedService());
