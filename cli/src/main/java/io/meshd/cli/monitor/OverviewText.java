@@ -104,9 +104,7 @@ final class OverviewText {
   /** The errors and warnings, or the notes, as doctor shows them. */
   private List<String> findings(boolean faulty) {
     List<Finding> findings =
-        Objects.requireNonNullElse(now.findings(), List.<Finding>of()).stream()
-            .filter(finding -> finding.result().faulty() == faulty)
-            .toList();
+        now.findings().stream().filter(finding -> finding.result().faulty() == faulty).toList();
     return findings.isEmpty() ? List.of() : ("\n" + CheckupText.table(findings)).lines().toList();
   }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * can fall. For a rate, divide the difference of two overviews by that of {@code UnixMillis}.
  *
  * <p>A {@code Result} is the worst of the findings about that object. Without a finding it is ok
- * only if the object is known to work, and otherwise null, as it is up to version 0.8.
+ * only if the object is known to work, and otherwise null.
  */
 public final class Overviews {
   private Overviews() {}
@@ -31,7 +31,7 @@ public final class Overviews {
    * @param edges one for each pair of nodes that know each other
    * @param events newest first
    * @param denied the latest denials by policies and allow-lists, newest first
-   * @param findings what is wrong or worth knowing, the worst first; null up to version 0.8
+   * @param findings what is wrong or worth knowing, the worst first
    * @param staleMillis age of the state on a manager without a leader; null if it has one
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -47,7 +47,7 @@ public final class Overviews {
       @JsonProperty("Events") List<Event> events,
       @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied,
       @JsonProperty("Map") @Nullable ServiceMap map,
-      @JsonProperty("Findings") @Nullable List<Finding> findings,
+      @JsonProperty("Findings") List<Finding> findings,
       @JsonProperty("StaleMillis") @Nullable Long staleMillis) {}
 
   /**
@@ -301,7 +301,7 @@ public final class Overviews {
    *
    * @param holders node IDs by floating address, as this node sees them
    * @param denied as in {@link Overview}
-   * @param observed null up to version 0.8
+   * @param observed null from a node below the {@link VersionFloor}
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Reading(

@@ -89,12 +89,11 @@ public record ClusterFindings(
     List<Finding> reported = new ArrayList<>();
     List<Overviews.Attempts> attempts = new ArrayList<>();
     new TreeMap<>(readings)
+        .values()
         .forEach(
-            (id, reading) -> {
+            reading -> {
               Observed observed = reading.observed();
-              if (observed == null) {
-                reported.addAll(NodeFindings.ofOlderNode(state, id, reading));
-              } else {
+              if (observed != null) {
                 reported.addAll(observed.findings());
                 attempts.addAll(observed.attempts());
               }

@@ -1,10 +1,7 @@
 package io.meshd.daemon.observe.findings;
 
-import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
-import io.meshd.api.Overviews.PortReading;
-import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Version;
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.BusyNodeException;
@@ -14,9 +11,6 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.ServiceSpecs;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -79,36 +73,5 @@ final class NodeFindings {
             .formatted(node.description().engine().engineVersion(), VersionFloor.RELEASE, effect),
         "install the package of meshd %s there, or stop meshd there and run %s"
             .formatted(Version.TEXT, NodeWords.removal(node)));
-  }
-
-  /** A node up to version 0.8 has no findings in its reading, only its ports' problems. */
-  static List<Finding> ofOlderNode(ClusterState state, String nodeId, Reading reading) {
-    Notes all = new Notes(state.hostname(nodeId), "traffic");
-    for (PortReading port : reading.ports()) {
-      if (port.bound() && port.problem() == null) {
-        continue;
-      }
-      Notes notes =
-          state.services().values().stream()
-              .filter(service -> publishes(service, port.port()))
-              .findFirst()
-              .map(all::about)
-              .orElse(all)
-              .port(port.port());
-      if (port.problem() == null) {
-        String text = "another process uses published port " + port.port();
-        notes.of("ports").error(FindingCode.PORT_NOT_BOUND, text, FIND_CAUSE);
-      } else {
-        notes.error(FindingCode.PORT_REACHES_NO_TASK, port.problem(), FIND_CAUSE);
-      }
-    }
-    return all.findings();
-  }
-
-  /** {@code name}: such as 8080/tcp, or 10.0.0.1:8080/tcp. */
-  private static boolean publishes(ServiceRecord service, String name) {
-    return service.ports().stream()
-        .map(port -> ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port))
-        .anyMatch(name.substring(name.lastIndexOf(':') + 1)::equals);
   }
 }

@@ -16,7 +16,6 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.observe.findings.ClusterFindings;
 import io.meshd.daemon.observe.findings.Incidents;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterWatch {
   private static final NodeCall<NodeCall.Nothing> READING = NodeCall.of(Access.MANAGERS, "reading");
   private static final NodeCall<NodeCall.Nothing> FINDINGS =
-      NodeCall.of(Access.MANAGERS, "findings", CommandFormat.HELD_SLOTS);
+      NodeCall.of(Access.MANAGERS, "findings");
 
   /** Within the dashboard's own limit, together with this manager's poll. */
   private static final Duration LEADER_LIMIT = Duration.ofSeconds(5);
@@ -153,14 +152,13 @@ public final class ClusterWatch {
     return findings.withLeader(control.schedulingProblems(), incidents);
   }
 
-  /** An older leader has no list. One that does not respond is in this manager's own list. */
+  /** If the leader does not respond, returns this manager's own list, which says so. */
   private List<Finding> askLeader(ClusterState state, String address, ClusterFindings findings)
       throws InterruptedException {
     for (NodeRecord node : state.nodes().values()) {
       if (node.controlAddress().equals(address)
           && node.manager()
           && node.up()
-          && node.knows(FINDINGS.since())
           && !node.id().equals(control.localStatus().nodeId())) {
         try {
           return leader.ask(node, NodeCall.Nothing.NOTHING, LEADER_LIMIT).findings();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** The address from which a node's published ports connect to a task. */
 class IngressSourceTest {
-  private static final Map<String, String> PREVIOUS = Map.of("meshd.log-format", "16");
+  private static final Map<String, String> EIGHTH_RELEASE = Map.of("meshd.log-format", "16");
   private static final String ON_OVERLAY = "the overlay's";
 
   @Test
@@ -54,7 +54,7 @@ class IngressSourceTest {
 
   @Test
   void storedPortChangesAtNextUpdateOnceTheTasksNodeIsReady() {
-    TestCluster cluster = running(ofPreviousRelease(), port(8080, null));
+    TestCluster cluster = running(ofEighthRelease(), port(8080, null));
     cluster.describe("n1", CommandFormat.labels());
     cluster.describe("n2", CommandFormat.labels());
     assertEquals(List.of(ON_OVERLAY), sources(cluster, "n1"));
@@ -79,7 +79,7 @@ class IngressSourceTest {
 
   @Test
   void leadersRollbackChangesNoStoredPort() {
-    TestCluster cluster = running(ofPreviousRelease(), port(8080, null));
+    TestCluster cluster = running(ofEighthRelease(), port(8080, null));
     cluster.describe("n1", CommandFormat.labels());
     ServiceRecord web = cluster.service("web");
 
@@ -91,12 +91,11 @@ class IngressSourceTest {
   }
 
   @Test
-  void taskOnPreviousReleaseKeepsOverlayUntilItsUpgradedNodeIsReady() {
+  void taskOfEighthReleaseKeepsOverlayUntilItsUpgradedNodeIsReady() {
     TestCluster cluster = clusterOf(2);
-    cluster.describe("n2", PREVIOUS);
+    cluster.describe("n2", EIGHTH_RELEASE);
     running(cluster, port(8080, null));
     assertEquals(List.of(ON_OVERLAY), sources(cluster, "n1"));
-    assertLinesMatch(List.of(".*because it runs meshd 0.8"), findings(cluster));
 
     cluster.describe("n2", CommandFormat.labels());
     assertEquals(List.of(ON_OVERLAY), sources(cluster, "n1"));
@@ -166,10 +165,10 @@ class IngressSourceTest {
     return cluster;
   }
 
-  private static TestCluster ofPreviousRelease() {
+  private static TestCluster ofEighthRelease() {
     TestCluster cluster = clusterOf(0);
-    cluster.node(1, PREVIOUS);
-    cluster.node(2, PREVIOUS);
+    cluster.node(1, EIGHTH_RELEASE);
+    cluster.node(2, EIGHTH_RELEASE);
     return cluster;
   }
 

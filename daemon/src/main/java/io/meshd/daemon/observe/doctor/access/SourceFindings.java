@@ -5,11 +5,9 @@ import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.IngressSource;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -25,35 +23,22 @@ public final class SourceFindings {
   /** {@code leader}: its hostname. */
   public static List<Finding> of(String leader, ClusterState state) {
     Notes notes = new Notes(leader, "access");
-    boolean wanted = false;
     for (ServiceRecord service : state.services().values()) {
       NetworkRecord overlay =
           ServiceSpecs.publishesIngress(service.ports())
               ? IngressSource.overlayOf(service, state)
               : null;
       if (overlay != null) {
-        reportStored(service, overlay, state, notes.about(service));
+        reportStored(service, overlay, notes.about(service));
         if (!IngressSource.ports(service).isEmpty()) {
-          wanted = true;
           reportEndpoints(service, state, notes.about(service));
         }
-      }
-    }
-    for (NodeRecord node : state.presentNodes()) {
-      if (wanted && !node.knows(CommandFormat.INGRESS_SOURCE)) {
-        notes
-            .on(node)
-            .warning(
-                FindingCode.OVERLAY_SOURCE,
-                "clients of published ports pass for members of a task's overlay if they connect to this node or reach a task on it, because it runs meshd 0.8",
-                "upgrade meshd on this node");
       }
     }
     return notes.findings();
   }
 
-  private static void reportStored(
-      ServiceRecord service, NetworkRecord overlay, ClusterState state, Notes notes) {
+  private static void reportStored(ServiceRecord service, NetworkRecord overlay, Notes notes) {
     List<PortConfig> ports = IngressSource.awaitingUpdate(service);
     if (ports.isEmpty()) {
       return;
@@ -66,12 +51,8 @@ public final class SourceFindings {
                 IngressSource.describe(ports.stream().map(IngressSource::label).toList()),
                 service.name(),
                 overlay.name()),
-        "%srun `meshctl service update %s`, which replaces no task; its tasks then see addresses of the ingress network. To keep today's, set client-address=overlay"
-            .formatted(
-                CommandFormat.agreed(state) < CommandFormat.INGRESS_SOURCE
-                    ? "upgrade all managers, then "
-                    : "",
-                service.name()));
+        "run `meshctl service update %s`, which replaces no task; its tasks then see addresses of the ingress network. To keep today's, set client-address=overlay"
+            .formatted(service.name()));
   }
 
   private static void reportEndpoints(ServiceRecord service, ClusterState state, Notes notes) {
