@@ -26,7 +26,6 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.registry.RegistryLogins;
 import io.meshd.cli.stack.compose.ProjectService;
-import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.RemoteBinds;
 import java.io.IOException;
 import java.time.Duration;
@@ -154,15 +153,8 @@ public final class ServiceRun extends CliCommand {
       new ImageDigest(api(), login, _ -> {}).pin(spec);
     }
     String path = Paths.SLOT.replace("{id}", ApiClient.encode(target)) + "run";
-    Services.CreateResponse created;
-    try {
-      created = api().post(path, login, spec.root(), Services.CreateResponse.class);
-    } catch (ApiFailure e) {
-      if (e.notFound()) {
-        NodeVersions.requireManagers(api(), "service run");
-      }
-      throw e;
-    }
+    Services.CreateResponse created =
+        api().post(path, login, spec.root(), Services.CreateResponse.class);
     Objects.requireNonNullElse(created.warnings(), List.<String>of())
         .forEach(session().err()::println);
     return created.id();

@@ -10,7 +10,6 @@ import io.meshd.cli.stack.compose.ComposePlan;
 import io.meshd.cli.stack.file.StackFileBinds;
 import io.meshd.cli.stack.file.StackFilePlan;
 import io.meshd.cli.stack.plan.DeployPlan;
-import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.RemoteBinds;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,9 +151,6 @@ public final class StackDeploy extends CliCommand {
     if (acceptData) {
       throw new Failure(
           "--accept-data needs --compose: for a stack file, use `meshctl service move --no-copy`");
-    }
-    if (dryRun || rollbackOnFailure) {
-      NodeVersions.requireManagers(api(), dryRun ? "--dry-run" : "--rollback-on-failure");
     }
     DeployTurn turn = turn();
     DeployedSpecs deployed = new DeployedSpecs(api(), argument(0));

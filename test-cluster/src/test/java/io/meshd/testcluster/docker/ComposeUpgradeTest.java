@@ -39,7 +39,6 @@ class ComposeUpgradeTest {
       assertSays(project.deploy("n1", ""), 1, "upgrade meshd on n1");
       nodes.upgrade("n1", "n2");
       await().untilAsserted(() -> project.deploy("n1", "--dry-run").orFail());
-      project.sh(released);
       project.sh("meshctl stack deploy --compose shop db");
       assertEquals(tasks, project.runningTasks());
       assertEquals(seen, project.sh(SEE));
@@ -57,9 +56,6 @@ class ComposeUpgradeTest {
       assertEquals(seen.replace(" 2 ", " 3 "), project.sh(SEE));
       assertEquals(address, project.sh(ADDRESS));
       await().untilAsserted(() -> project.run("n2", "curl -fsm2 127.0.0.1:8080/data/row").orFail());
-
-      project.sh(released);
-      assertEquals(seen.replace(" 2 ", " 3 "), project.sh(SEE));
     } finally {
       nodes.close();
     }

@@ -69,21 +69,6 @@ class SourceKindsTest {
   }
 
   @Test
-  @Order(0)
-  void releasedManagerCreatesNoImportedServiceWithoutItsNodes() {
-    String saved =
-        """
-        {"Format": 1, "Swarm": {}, "Services": [{"Spec": {"Name": "db", "TaskTemplate": {"ContainerSpec":
-          {"Image": "busybox", "Mounts": [{"Type": "volume", "Source": "rows", "Target": "/rows"}]}}}}]}
-        """;
-    cluster.sh("n1", "echo '" + saved + "' >/run/swarm.json");
-    assertEquals(
-        "Not imported: service db",
-        cluster.run("n1", "meshctl", "swarm", "import", "/run/swarm.json").err().strip());
-    assertEquals("", meshctl("service ls -q"));
-  }
-
-  @Test
   @Order(1)
   void upgradedNodeReportsTheMountsOfARunningTaskAgain() throws Exception {
     serveStorage("n1");

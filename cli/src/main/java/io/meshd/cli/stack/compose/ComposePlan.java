@@ -112,7 +112,7 @@ public final class ComposePlan implements DeployPlan {
     stops = new EarlyStops(session, stack, services.values());
     node = new ProjectNode(stack, report);
     lifeCycle = new LifeCycle(stack);
-    lifeCycle.requireVersions(node, report);
+    lifeCycle.requireVersionFloor(report);
     binds = new BindSources(stack, node, project.directory());
     images =
         earlier != null ? earlier.images : new ProjectImages(stack, project, options, node, report);

@@ -30,20 +30,15 @@ final class LifeCycle {
     this.stack = stack;
   }
 
-  /** Call it first: older nodes cannot respond to the other checks. */
-  void requireVersions(ProjectNode node, PlanReport report) {
-    List<String> tooOld =
-        stack.nodes().values().stream()
-            .filter(
-                one ->
-                    NodeVersions.blocks(one)
-                        || (one.id().equals(node.id()) && !NodeVersions.isCurrent(one)))
-            .map(one -> one.description().hostname())
-            .sorted()
-            .toList();
+  /**
+   * Refuses a deploy while a node is below the {@link VersionFloor}: that node gets no new tasks,
+   * and may not know the calls that find a project's data. Call it before those.
+   */
+  void requireVersionFloor(PlanReport report) {
+    List<String> tooOld = NodeVersions.belowFloor(stack.nodes().values());
     if (!tooOld.isEmpty()) {
       report.refuse(
-          "the managers and the project's node need this version, and other nodes at least %s: upgrade meshd on %s, or deploy with the older meshctl"
+          "every node needs at least meshd %s: upgrade meshd on %s"
               .formatted(VersionFloor.RELEASE, String.join(", ", tooOld)));
       report.throwErrors();
     }

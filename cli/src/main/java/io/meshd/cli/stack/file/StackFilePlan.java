@@ -13,7 +13,6 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ClientRequest;
 import io.meshd.cli.http.RecordingSocket;
 import io.meshd.cli.stack.plan.DeployPlan;
-import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.PlanCheck;
 import io.meshd.cli.stack.plan.RemoteBinds;
 import io.meshd.cli.stack.plan.StartCondition;
@@ -57,9 +56,7 @@ public final class StackFilePlan implements DeployPlan {
   private final Map<String, ClientRequest> services = new TreeMap<>();
   private final Map<String, Map<String, StartCondition>> dependencies;
   private final Map<String, String> awaitedOutside;
-
-  /** Null if some managers are too old to check a whole deploy. */
-  private final @Nullable PlanCheck check;
+  private final PlanCheck check;
 
   private StackFilePlan(
       Session session,
@@ -89,7 +86,7 @@ public final class StackFilePlan implements DeployPlan {
       (keepsOldRelease && !holdsResources(service) ? removedLast : removed)
           .put(service.path("ID").asText(), service.at("/Spec/Name").asText());
     }
-    check = NodeVersions.blockers(session.api()).isEmpty() ? new PlanCheck(api, calls()) : null;
+    check = new PlanCheck(api, calls());
     List<String> errors =
         new ArrayList<>(RenamedWriters.errors(session.api(), stack, services, removed.values()));
     if (binds != null) {
@@ -99,7 +96,7 @@ public final class StackFilePlan implements DeployPlan {
                   .errors(write.body())
                   .forEach(error -> errors.add("service " + name + ": " + error)));
     }
-    errors.addAll(check == null ? List.of() : check.errors());
+    errors.addAll(check.errors());
     if (!errors.isEmpty()) {
       throw new Failure(
           "the stack cannot be deployed, and nothing was changed:\n  "
@@ -172,8 +169,7 @@ public final class StackFilePlan implements DeployPlan {
 
   @Override
   public void printDryRun() {
-    PlanCheck checked = Objects.requireNonNull(check);
-    checked.warnings().forEach(warning -> session.err().println("WARNING: " + warning));
+    check.warnings().forEach(warning -> session.err().println("WARNING: " + warning));
     awaitedOutside.forEach(
         (awaited, service) -> {
           if (session.api().find(Paths.SERVICES, awaited, "") == null) {
@@ -185,14 +181,14 @@ public final class StackFilePlan implements DeployPlan {
           }
         });
     removed.values().forEach(name -> out.println("Would remove service " + name));
-    checked.printOthers(out);
+    check.printOthers(out);
     dependencies.forEach(
         (name, targets) -> {
           ClientRequest write = Objects.requireNonNull(services.get(name));
           if (write.creates()) {
             out.println("Would create service " + name);
           } else {
-            checked.printUpdate(out, subject(write), name, AwaitedJobs.isJob(write));
+            check.printUpdate(out, subject(write), name, AwaitedJobs.isJob(write));
           }
           if (!targets.isEmpty()) {
             out.println("  after " + String.join(", ", targets.keySet()));
@@ -278,13 +274,13 @@ public final class StackFilePlan implements DeployPlan {
 
   @Override
   public boolean changesRelease() {
-    return check != null && check.changesRelease();
+    return check.changesRelease();
   }
 
   @Override
   public boolean replaces(String name) {
     ClientRequest write = Objects.requireNonNull(services.get(name));
-    if (check == null || write.creates()) {
+    if (write.creates()) {
       return true;
     }
     if (!AwaitedJobs.isJob(write)) {
@@ -306,7 +302,7 @@ public final class StackFilePlan implements DeployPlan {
     if (now == null
         || !now.at("/Spec/Name").asText().equals(name)
         || (write.creates() && !now.at("/Spec" + STACK).equals(write.body().at(STACK)))) {
-      post(DeployPlan.creation(deploy, check == null ? null : check.node(subject(write))), write);
+      post(DeployPlan.creation(deploy, check.node(subject(write))), write);
       return "Creating service " + name;
     }
     String id = now.path("ID").asText();
