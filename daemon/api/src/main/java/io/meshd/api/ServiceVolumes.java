@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the hostnames of the nodes on which its slots last ran
  * @param movable whether its placement allows such a move
  * @param moves those of the last week that have left data behind
- * @param held the slots that wait for their node rather than move; null from 0.8
+ * @param held the slots that wait for their node rather than move; null from a leader below the
+ *     {@link VersionFloor}
  * @param newlyHeld whether the previous spec, if there is one, held none
  * @param onlyFiles whether nothing but writable files holds its slots
  */

@@ -139,12 +139,9 @@ public record VolumeHome(
 
   /** Without what managers of that {@link CommandFormat} do not know. */
   public VolumeHome knownTo(int format) {
-    if (format >= CommandFormat.STORED_HOLDS) {
-      return this;
-    }
-    return format >= CommandFormat.HELD_SLOTS
-        ? new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, null, null)
-        : new VolumeHome(nodeId, left, releasedTask, mounts, null, null, null, null);
+    return format >= CommandFormat.STORED_HOLDS
+        ? this
+        : new VolumeHome(nodeId, left, releasedTask, mounts, hostname, copies, null, null);
   }
 
   /** On another node, for a slot that leaves nothing behind. */

@@ -105,7 +105,7 @@ public record SlotHold(
       return new SlotHold(Reason.RELEASED, false, List.of(recorded), local, null);
     }
     boolean earlierRules = recorded != null && hasEarlierRules(state, recorded, tasks);
-    List<SlotSource> own = recorded == null ? List.of() : own(state, recorded, local, earlierRules);
+    List<SlotSource> own = recorded == null ? List.of() : own(recorded, local, earlierRules);
     // More replicas must not settle a dispute over the home of a service that is created again.
     boolean returns =
         !service.homes().containsKey(slot) && !SlotSource.areSecondary(service, local);
@@ -155,16 +155,14 @@ public record SlotHold(
   /** The sources by which a slot with that record is held; empty if it is not. */
   public static List<SlotSource> ownSources(
       ClusterState state, ServiceRecord service, long slot, VolumeHome home) {
-    return own(
-        state, home, SlotSource.of(service, slot, home), hasEarlierRules(state, home, List.of()));
+    return own(home, SlotSource.of(service, slot, home), hasEarlierRules(state, home, List.of()));
   }
 
   private static List<SlotSource> own(
-      ClusterState state, VolumeHome home, List<SlotSource> local, boolean earlierRules) {
+      VolumeHome home, List<SlotSource> local, boolean earlierRules) {
     return local.stream()
         .filter(source -> source.isWrittenAt(home))
         .filter(one -> !earlierRules || one.writtenOn() != null || one.isKnownToBeLocal(home))
-        .filter(_ -> CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS)
         .toList();
   }
 
@@ -172,8 +170,7 @@ public record SlotHold(
   private static boolean hasEarlierRules(
       ClusterState state, VolumeHome home, List<TaskRecord> tasks) {
     NodeRecord node = state.nodes().get(home.nodeId());
-    return CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS
-        || (node != null && !node.knows(CommandFormat.HELD_SLOTS))
+    return (node != null && !node.knows(CommandFormat.HELD_SLOTS))
         || tasks.stream()
             .anyMatch(
                 task ->
@@ -205,9 +202,7 @@ public record SlotHold(
     List<SlotSource> volumes = local.stream().filter(one -> one.kind().isNamedVolume()).toList();
     boolean job = ServiceSpecs.job(service.spec());
     boolean isNew = recorded == null || local.stream().noneMatch(one -> one.wasMounted(recorded));
-    if (volumes.isEmpty()
-        || !(job || (isNew && ServiceSpecs.replicas(service.spec()) <= 1))
-        || CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
+    if (volumes.isEmpty() || !(job || (isNew && ServiceSpecs.replicas(service.spec()) <= 1))) {
       return null;
     }
     List<VolumeHome> homes =
@@ -247,7 +242,7 @@ public record SlotHold(
     NodeRecord node = home.node(state);
     boolean excluded = isExcluded(state, service, home);
     Reason reason = condition(service, node);
-    Duration wait = volumeWait(state, sources, held);
+    Duration wait = held ? SwarmSettings.volumeWait(state) : Duration.ZERO;
     Instant until = null;
     boolean over = false;
     if (wait != null && reason == Reason.NO_ENGINE) {
@@ -279,16 +274,6 @@ public record SlotHold(
       return Reason.NO_ENGINE;
     }
     return node.drained() ? Reason.DRAINED : node.active() ? Reason.AT_HOME : Reason.PAUSED;
-  }
-
-  /** Null for no limit. Until all managers are upgraded, only a slot's own plain volume waits. */
-  private static @Nullable Duration volumeWait(
-      ClusterState state, List<SlotSource> sources, boolean held) {
-    boolean hasVolume =
-        sources.stream()
-            .anyMatch(one -> one.own() && one.writable() && one.kind() == SourceKind.VOLUME);
-    boolean waits = held || (hasVolume && CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS);
-    return waits ? SwarmSettings.volumeWait(state) : Duration.ZERO;
   }
 
   /** A removed node has no record, so the wait began with the slot's pending task. */

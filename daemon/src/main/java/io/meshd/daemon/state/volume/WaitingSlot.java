@@ -4,7 +4,6 @@ import io.meshd.api.SourceKind;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -172,9 +171,7 @@ public record WaitingSlot(
     String without = "to start it with whatever another node has, run " + noCopy.formatted("NODE");
     String with = howToMove(state, service, slot, hold);
     NodeRecord home = homeNode(state, hold);
-    boolean canMove =
-        CommandFormat.agreed(state) >= CommandFormat.HELD_SLOTS
-            && LocalVolumes.canMoveFrom(state, service, home == null ? "" : home.id());
+    boolean canMove = LocalVolumes.canMoveFrom(state, service, home == null ? "" : home.id());
     // A slot that only follows another service's volume has nothing to take along.
     boolean ownsData =
         service.homes().containsKey(slot) && hold.sources().stream().anyMatch(SlotSource::hasData);
