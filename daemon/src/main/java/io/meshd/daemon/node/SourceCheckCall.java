@@ -5,7 +5,6 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.tasks.container.SourceContents;
 import io.meshd.daemon.tasks.container.SourceContents.Source;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -29,8 +28,7 @@ final class SourceCheckCall {
   record Result(Verdict verdict, String detail) {}
 
   private static final NodeCall<Source[]> CALL =
-      NodeCall.of(Routes.Access.MANAGERS, "sources", CommandFormat.HELD_SLOTS)
-          .withJson(Source[].class);
+      NodeCall.of(Routes.Access.MANAGERS, "sources").withJson(Source[].class);
 
   private final SourceContents contents;
   private final NodeCall.Document<Source[], Result> nodes;

@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Up to 0.8, a worker's copy of a task with {@code allow-to} has a variable with an invalid
- * template, which is not meant for the task. Managers of 0.8 send it, and stored tasks have it.
+ * template, which is not meant for the task. Stored tasks still have it.
  */
 public final class EgressGuard {
   private static final String VARIABLE = EgressPolicy.LABEL + "={{needsNewerMeshd}}";

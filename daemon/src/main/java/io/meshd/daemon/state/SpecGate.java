@@ -78,10 +78,6 @@ public record SpecGate<V>(
   private static final List<Label<ServiceSpec>> LABELS =
       List.of(
           new Label<>(
-              CommandFormat.COMPOSE_ORDER,
-              ComposeLabels.STOPPED_FOR,
-              spec -> ComposeLabels.stoppedFor(spec) != null),
-          new Label<>(
               CommandFormat.STOPPED_SERVICES, ComposeLabels.STOPPED, ComposeLabels::isStopped));
 
   /**

@@ -12,6 +12,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.VersionFloor;
 import io.meshd.api.http.ExecFrames;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.ApiException;
@@ -295,7 +296,7 @@ class ServiceRunTest extends ComposeOnSimulation {
   @CsvSource({
     "down, that node is not ready",
     "drain, that node is drained",
-    "old, meshd is too old there",
+    "old, meshd older than " + VersionFloor.RELEASE,
     "excluded, the constraints exclude it"
   })
   void neverRunsWithoutTheData(String event, String why) {
@@ -303,7 +304,7 @@ class ServiceRunTest extends ComposeOnSimulation {
     switch (event) {
       case "down" -> loseNode(2);
       case "drain" -> meshctl("node update --availability drain host2");
-      case "old" -> describeNode(2, "meshd.log-format", "16");
+      case "old" -> describeNode(2, "meshd.log-format", "" + (VersionFloor.FORMAT - 1));
       default -> {
         meshctl("service update -d --constraint-add node.labels.retired!=yes db");
         meshctl("node update --label-add retired=yes host2");
@@ -336,13 +337,6 @@ class ServiceRunTest extends ComposeOnSimulation {
     givenDatabase(VOLUME);
     start("db v2");
     run("service move --no-copy db host3").assertFails("`meshctl service run` uses its data");
-  }
-
-  @Test
-  void avoidsOlderWorkers() {
-    givenDatabase("");
-    describeNode(2, "meshd.log-format", "16");
-    assertNotEquals("n2", start("db v2").nodeId());
   }
 
   @Test

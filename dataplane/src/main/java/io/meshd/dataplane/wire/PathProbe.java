@@ -27,8 +27,7 @@ import java.lang.foreign.MemorySegment;
  * probe; the size in its answer is the number of intact bytes.
  *
  * <p>A port probe is a question with the flag 0x02, and one more byte that selects the source port
- * of its answer. The flag 0x04 asks its receiver to probe its own ports too. Nodes of 0.8 answer it
- * like any other question.
+ * of its answer. The flag 0x04 asks its receiver to probe its own ports too.
  */
 public final class PathProbe {
   public static final int LENGTH = 16;

@@ -4,7 +4,6 @@ import io.meshd.api.DiskLevel;
 import io.meshd.api.OneOffs;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
@@ -177,17 +176,12 @@ public final class OneOffPlacement {
     if (present != null && present.disk() != DiskLevel.FULL && obstacle(present) == null) {
       return new Place(slot, present.id());
     }
-    Set<String> tooOld =
-        state.nodes().values().stream()
-            .filter(node -> !node.knows(CommandFormat.ONE_OFF_TASKS))
-            .map(NodeRecord::id)
-            .collect(Collectors.toSet());
-    NodePicker.Choice choice = picker.pick(job, job.spec().taskTemplate(), List.of(), tooOld, "");
+    NodePicker.Choice choice = picker.pick(job, job.spec().taskTemplate(), List.of(), Set.of(), "");
     NodeRecord node = state.nodes().get(choice.nodeId());
     if (node == null) {
       throw Refusal.precondition(String.valueOf(choice.why()));
     }
-    return tooOld.contains(node.id()) ? on(slot, node) : new Place(slot, node.id());
+    return new Place(slot, node.id());
   }
 
   private Place on(long slot, NodeRecord node) {
@@ -207,9 +201,6 @@ public final class OneOffPlacement {
     }
     if (!node.active()) {
       return "that node is " + (node.drained() ? "drained" : "paused");
-    }
-    if (!node.knows(CommandFormat.ONE_OFF_TASKS)) {
-      return "meshd is too old there: upgrade it";
     }
     String why = picker.pick(job, node).why();
     return why == null ? null : "the scheduler rejects that node: " + why;

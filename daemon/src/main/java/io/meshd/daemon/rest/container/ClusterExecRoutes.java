@@ -11,7 +11,6 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.logs.LogFrames;
 import io.meshd.daemon.rest.request.Lookup;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
@@ -28,8 +27,7 @@ public final class ClusterExecRoutes {
   private static final TaskRelay.Call CALL =
       new TaskRelay.Call(
           "exec", VersionFloor.FORMAT, ", or run the command on that node, with the task's ID");
-  private static final TaskRelay.Call RUN =
-      new TaskRelay.Call("run", CommandFormat.ONE_OFF_TASKS, "");
+  private static final TaskRelay.Call RUN = new TaskRelay.Call("run", VersionFloor.FORMAT, "");
 
   private final WhileActive<TaskRelay.Parts> parts;
   private final Path socket;

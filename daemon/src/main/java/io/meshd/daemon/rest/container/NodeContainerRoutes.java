@@ -10,7 +10,6 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.PortDefaults;
@@ -23,7 +22,7 @@ public final class NodeContainerRoutes {
   private static final NodeCall<NodeCall.Nothing> CONTAINERS =
       NodeCall.of(Access.MANAGERS, "containers");
   private static final NodeCall<NodeCall.Nothing> HOST_IPS =
-      NodeCall.of(Access.MANAGERS, "default-host-ips", CommandFormat.COMPOSE_ORDER);
+      NodeCall.of(Access.MANAGERS, "default-host-ips");
 
   private final ClusterAccess cluster;
   private final NodeCall.Document<NodeCall.Nothing, List<NodeContainer>> containers;

@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.move;
 
 import io.meshd.api.OneOffs;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.orchestrate.TargetFit;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
@@ -23,12 +24,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   /** For every move, with or without a copy. */
   void requireMovable(Instant now) {
     ClusterState state = slot.state();
-    for (NodeRecord node : state.nodes().values()) {
-      if (node.manager() && !node.knows(CommandFormat.HELD_SLOTS)) {
-        throw refusal(
-            "meshd on %s is too old: upgrade all managers first".formatted(node.hostname()));
-      }
-    }
+    ClusterAccess.requireSupportedManagers(state);
     // A move to the present node makes it examine a directory anew that was once shared.
     if (slot.sources().isEmpty() && !slot.homeId().equals(target.id())) {
       throw refusal("it has no data of its own on a node; use a constraint to place it");

@@ -110,6 +110,6 @@ final class VolumeCalls {
   }
 
   private static NodeCall<Request> call(Access callers, String name) {
-    return NodeCall.of(callers, name, CommandFormat.HELD_SLOTS).withJson(Request.class);
+    return NodeCall.of(callers, name).withJson(Request.class);
   }
 }

@@ -51,7 +51,7 @@ final class DeployRoutes {
 
   private void release(Exchange exchange, Proposer proposer) {
     DeployTicket ticket = required(exchange);
-    String deploy = ServiceRoutes.deploy(exchange, proposer.state());
+    String deploy = ServiceRoutes.deploy(exchange);
     Deploys.Release release = exchange.json(Deploys.Release.class);
     if (deploy == null || !String.valueOf(release.digest()).matches("[0-9a-f]{64}")) {
       throw new ApiException(400, "this call needs a deploy's ID, and a SHA-256 digest in hex");

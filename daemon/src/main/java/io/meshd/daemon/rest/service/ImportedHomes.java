@@ -4,11 +4,9 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
-import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.VolumeHome;
 import java.io.IOException;
@@ -23,13 +21,6 @@ final class ImportedHomes {
   private static final int MAX_HOSTNAME = 255;
 
   private ImportedHomes() {}
-
-  /** Refuses the call while it could reach a leader that does not have its route. */
-  static void requireManagersKnow(ClusterState state) {
-    if (CommandFormat.agreed(state) < CommandFormat.HELD_SLOTS) {
-      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, state), true);
-    }
-  }
 
   static Map<Long, VolumeHome> read(Exchange exchange, ClusterState state) {
     Map<Long, @Nullable String> hostnames;

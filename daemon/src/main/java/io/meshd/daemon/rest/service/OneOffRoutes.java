@@ -14,13 +14,11 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.OneOffSpec;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
@@ -32,20 +30,8 @@ import org.jspecify.annotations.Nullable;
  * creates its container and the client attaches to that, so that no output is lost.
  */
 record OneOffRoutes(ClusterAccess cluster, Ids ids) {
-  private static final SpecGate.Label<Object> FEATURE =
-      new SpecGate.Label<>(CommandFormat.ONE_OFF_TASKS, "one-off tasks", _ -> true);
-
   void addTo(Routes routes) {
-    routes.add(
-        Routes.Access.LOCAL_AND_NODES,
-        "POST",
-        Paths.SLOT + "run",
-        exchange -> {
-          cluster.requireManager(exchange, ClusterAccess.WORKER);
-          // Not on the leader, which may be too old for this route.
-          ClusterAccess.requireManagersKnow(cluster.control().state(), FEATURE);
-          cluster.dispatch(exchange, this::create);
-        });
+    cluster.add(routes, "POST", Paths.SLOT + "run", this::create);
     cluster.add(routes, "POST", Paths.TASK + "start", this::start);
   }
 

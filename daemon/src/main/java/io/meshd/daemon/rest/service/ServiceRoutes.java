@@ -75,15 +75,11 @@ final class ServiceRoutes {
     addChange(routes, "/create", this::create);
     addChange(routes, "/{id}/update", updates::update);
     cluster.add(routes, "DELETE", Paths.SERVICES + "/{id}", this::remove);
-    routes.add(Routes.Access.LOCAL_AND_NODES, "POST", Paths.IMPORT_SERVICE, this::importService);
+    cluster.add(routes, "POST", Paths.IMPORT_SERVICE, this::importService);
   }
 
-  private void importService(Exchange exchange) throws Exception {
-    cluster.requireManager(exchange, ClusterAccess.WORKER);
-    ImportedHomes.requireManagersKnow(cluster.control().state());
-    cluster.dispatch(
-        exchange,
-        (call, proposer) -> create(call, proposer, ImportedHomes.read(call, proposer.state())));
+  private void importService(Exchange exchange, Proposer proposer) throws InterruptedException {
+    create(exchange, proposer, ImportedHomes.read(exchange, proposer.state()));
   }
 
   /** Adds a call with a spec, which this node checks before an older leader can get it. */
@@ -168,16 +164,14 @@ final class ServiceRoutes {
     return exchange.flag("time") ? ServiceView.withTime(view, cluster.now()) : view;
   }
 
-  /**
-   * The ID of the deploy that the call is part of; null for none, or if a manager cannot store it.
-   */
-  static @Nullable String deploy(Exchange exchange, ClusterState state) {
+  /** The ID of the deploy that the call is part of; null for none. */
+  static @Nullable String deploy(Exchange exchange) {
     String id = exchange.query("deploy");
     if (id != null && !id.matches("[a-z0-9-]{1,64}")) {
       throw new ApiException(
           400, "invalid deploy ID: use up to 64 lower-case letters, digits and hyphens");
     }
-    return CommandFormat.agreed(state) < CommandFormat.DEPLOY_IDS ? null : id;
+    return id;
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {
@@ -200,7 +194,7 @@ final class ServiceRoutes {
     // An imported service has run beside the other writers of its volumes already.
     List<String> dataWarnings = imported == null ? data.check(planned) : List.of();
     Map<Long, VolumeHome> homes = imported == null ? data.chosenHomes(exchange, planned) : imported;
-    String deploy = deploy(exchange, proposer.state());
+    String deploy = deploy(exchange);
     Function<Services.ServiceSpec, Command> command =
         one ->
             new Command.CreateService(

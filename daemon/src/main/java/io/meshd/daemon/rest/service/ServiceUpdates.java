@@ -103,7 +103,7 @@ record ServiceUpdates(
     survey.refuseTaken(spec, service.ports(), proposer.state());
     VanishedSources.refuse(cluster, proposer.state(), service, spec);
     String rolledBack = why;
-    String deploy = why == null ? ServiceRoutes.deploy(exchange, proposer.state()) : null;
+    String deploy = why == null ? ServiceRoutes.deploy(exchange) : null;
     RegistryAuth credentials = auth;
     Command.Release release =
         DeployReversal.classify(

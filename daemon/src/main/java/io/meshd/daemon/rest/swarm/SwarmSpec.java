@@ -190,9 +190,7 @@ public final class SwarmSpec {
       throw new ApiException(
           400, "invalid volume wait: it must not be negative, except -1 for no limit");
     }
-    if (format < CommandFormat.HELD_SLOTS) {
-      throw ClusterAccess.error(CommandFormat.tooNew(CommandFormat.HELD_SLOTS, state), true);
-    }
+    ClusterAccess.requireSupportedManagers(state);
     return now.withVolumeWait(null, format);
   }
 

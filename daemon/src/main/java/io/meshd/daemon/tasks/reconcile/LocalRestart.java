@@ -3,7 +3,6 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
@@ -31,7 +30,7 @@ final class LocalRestart {
     if (!record.reachable() || record.desiredState() != TaskState.RUNNING || runs.isEmpty()) {
       return false;
     }
-    if (record.keepsContainer() && CommandFormat.agreed(state) >= CommandFormat.KEPT_CONTAINERS) {
+    if (record.keepsContainer()) {
       return false; // it has lost its container, perhaps one that was to stay stopped
     }
     List<TaskRecord> slot = new ArrayList<>();

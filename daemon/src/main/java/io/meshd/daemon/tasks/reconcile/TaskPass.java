@@ -9,7 +9,6 @@ import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.network.forwarding.TaskFacts;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -342,14 +341,11 @@ final class TaskPass {
     }
   }
 
-  /** Older managers could not record that a task is between two runs, so it ends for them. */
   private void permitRestarts(ClusterState state, boolean stale, Predicate<String> mayStart) {
     NodeRecord node = state.nodes().get(nodeId);
     boolean drained = node != null && node.drained();
     for (TaskRecord record : own(state)) {
-      if (record.keepsContainer()
-          && !ended(record.id())
-          && CommandFormat.agreed(state) >= CommandFormat.KEPT_CONTAINERS) {
+      if (record.keepsContainer() && !ended(record.id())) {
         boolean wanted =
             record.reachable()
                 && record.desiredState() == TaskState.RUNNING

@@ -125,10 +125,7 @@ final class ScriptedNodes {
 
   /** A task that keeps its container reports its exit in place of its end. */
   private TaskRecord.Status withExits(TaskRecord task, TaskRecord.Status status) {
-    NodeRecord node = Objects.requireNonNull(cluster.state().nodes().get(task.nodeId()));
-    if (!task.keepsContainer()
-        || !node.knows(CommandFormat.KEPT_CONTAINERS)
-        || status.state() == TaskState.REJECTED) {
+    if (!task.keepsContainer() || status.state() == TaskState.REJECTED) {
       return status;
     }
     RestartHistory history = history(task);
