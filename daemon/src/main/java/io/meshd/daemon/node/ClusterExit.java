@@ -111,7 +111,8 @@ final class ClusterExit implements AutoCloseable {
             _ -> {},
             _ -> null,
             _ -> List.of(),
-            HeldSlots.NONE)) {
+            HeldSlots.NONE,
+            node.disks())) {
       roles.identities().beginLeave();
       node.stopWaiting();
       opened.leave(left::leave);

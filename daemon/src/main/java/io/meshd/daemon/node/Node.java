@@ -217,7 +217,8 @@ public final class Node implements AutoCloseable {
       CurrentRole role = opened.add(new CurrentRole(context, factory, traffic.peers()));
 
       // 3. The tasks, with those that an earlier daemon left running.
-      NodeTasks tasks = opened.add(NodeTasks.of(config, traffic, api.mountedSockets(), role));
+      NodeTasks tasks =
+          opened.add(NodeTasks.of(config, traffic, api.mountedSockets(), role, disks));
       if (!context.files().keptSinceBoot()) {
         tasks.reconciler().awaitCurrent();
       }

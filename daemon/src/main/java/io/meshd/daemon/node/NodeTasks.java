@@ -1,7 +1,9 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.DiskLevel;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.host.NodePlumbing;
+import io.meshd.daemon.host.disk.NodeDisks;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
@@ -85,7 +87,8 @@ final class NodeTasks implements AutoCloseable {
       TaskReports.Sink sink,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders.Source payloadFiles,
-      HeldSlots slots)
+      HeldSlots slots,
+      NodeDisks disks)
       throws IOException {
     this.nodeId = nodeId;
     payloads = new PayloadFolders(config.runDir().resolve("payloads"), payloadFiles);
@@ -123,7 +126,10 @@ final class NodeTasks implements AutoCloseable {
                       () -> egress.prepare(states.get()),
                       plumbing.bridges().firewall()::coverBridges),
                   slots,
-                  new DiskSavers(imageCleanup, config.limitContainerLogs()),
+                  new DiskSavers(
+                      imageCleanup,
+                      config.limitContainerLogs(),
+                      () -> disks.last().pressure() == DiskLevel.FULL),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
       keptImages = opened.add(new KeptImages(engine, this::isLastImage));
@@ -163,7 +169,11 @@ final class NodeTasks implements AutoCloseable {
 
   /** Opens the tasks of an active node, which report to its role and read their secrets there. */
   static NodeTasks of(
-      MeshdConfig config, NodeForwarding forwarding, MountedSockets sockets, CurrentRole role)
+      MeshdConfig config,
+      NodeForwarding forwarding,
+      MountedSockets sockets,
+      CurrentRole role,
+      NodeDisks disks)
       throws IOException {
     return new NodeTasks(
         config,
@@ -173,7 +183,8 @@ final class NodeTasks implements AutoCloseable {
         reports -> role.get().describeAndReport(reports),
         id -> registryAuth(role.get().state().tasks().get(id)),
         new TaskPayloads(() -> role.get().state()),
-        new LocalSlots(role.get().identity().nodeId(), () -> role.get().state()));
+        new LocalSlots(role.get().identity().nodeId(), () -> role.get().state()),
+        disks);
   }
 
   static Path bindingsFile(MeshdConfig config) {

@@ -53,7 +53,9 @@ public final class TaskRuns {
       return task;
     }
     if (isAskedToStart(task, state)) {
-      return task.with(task.desiredState(), status.withExits(null).withError(null));
+      // The error of a container that stays stopped is about its stop, not about this start.
+      String error = exits.staysStopped() ? null : status.err();
+      return task.with(task.desiredState(), status.withExits(null).withError(error));
     }
     if (exits.last().is(TaskState.SHUTDOWN) && !exits.staysStopped()) {
       return task.with(task.desiredState(), status.withExits(null));

@@ -6,14 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.FindingCode;
+import io.meshd.api.TaskExits;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskRuns;
 import io.meshd.daemon.state.view.NodeSecrets;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -116,6 +119,26 @@ class StackStopTest extends ComposeOnSimulation {
         .assertFails("its start continues", "repeat the command: s_app");
     meshctl("stack start s");
     assertRunning("1 1", "db", "app");
+  }
+
+  @Test
+  void taskThatIsAskedToStartShowsTheErrorOfItsStartButNotThatOfItsStop() {
+    compose("db: {}").orFail();
+    meshctl("stack stop s");
+    meshctl("stack start --detach s");
+    TaskRecord task = simulation.tasks(_ -> true).getFirst();
+    TaskExits exits = Objects.requireNonNull(task.status().exits());
+    assertTrue(TaskRuns.isAskedToStart(task, machine.state()));
+
+    for (boolean tried : List.of(false, true)) {
+      TaskRecord.Status reported =
+          task.status()
+              .withError("why")
+              .withExits(new TaskExits(exits.count(), exits.latest(), !tried));
+      TaskRecord shown =
+          TaskRuns.present(task.with(task.desiredState(), reported), machine.state());
+      assertEquals(tried ? "why" : null, shown.status().err());
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -285,5 +286,32 @@ class SmallDisksTest {
     create("later", "--mode global " + releases.getLast());
     awaitOutput("n1", logConfig("later"), "{json-file map[max-size:3m]}");
     awaitOutput("n2", logConfig("later"), "{local map[]}");
+  }
+
+  @Test
+  @Order(6)
+  @LongTier
+  void startOnAFullDiskWaitsAndKeepsTheContainer() {
+    ProjectDirectory project = ProjectDirectory.create(cluster, "notes");
+    project.write(
+        "compose.yaml",
+        "services: {app: {image: mine, container_name: notes, restart: always, stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname==n1]}}}}");
+    project.deploy("n1", "--resolve-image never").orFail();
+    project.sh("docker exec notes sh -c 'echo kept >/upload'; meshctl stack stop notes");
+    // The image cleanup may free some space again, so the disk is filled until it stays full.
+    String fill =
+        "cd %s; [ $(df --output=avail . | tail -1) = 0 ] || cat /dev/zero >>ballast"
+            .formatted(disk("n1"));
+    await()
+        .during(Duration.ofSeconds(5))
+        .atMost(TIMEOUT)
+        .until(() -> cluster.run("n1", "sh", "-c", fill).ok());
+
+    assertFalse(project.run("n1", "meshctl stack start --timeout 30s notes").ok());
+    String tasks = meshctl("service ps --no-trunc notes_app");
+    assertTrue(tasks.contains("a disk of this node is full"), tasks);
+
+    cluster.sh("n1", "rm " + disk("n1") + "/ballast");
+    awaitOutput("n1", "docker exec notes cat /upload", "kept");
   }
 }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ final class EngineContainers {
   final ChosenNames names;
   final FoundMounts mounts;
   final UsedSources sources;
+  final BooleanSupplier diskFull;
   private final BindDirectories directories;
   private final LogLimit logLimit;
   private final Function<String, @Nullable String> registryAuth;
@@ -94,6 +96,7 @@ final class EngineContainers {
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls, savers.images());
     this.logLimit = new LogLimit(calls, savers.limitsLogs());
+    this.diskFull = savers.diskFull();
     this.names = new ChosenNames(calls);
     this.mounts = new FoundMounts(calls);
   }

@@ -22,12 +22,19 @@ import org.slf4j.LoggerFactory;
 /**
  * Drives the {@link KeptState} of a task that has had a {@link RestartPermit}: turns what the
  * Engine reports into events, and starts and stops the container. Unless the task is stopped, it
- * ends only if the container is removed, or the Engine keeps refusing to start it.
+ * ends only if the container is removed, or the Engine keeps refusing to start it while no disk is
+ * full.
  *
  * <p>Only {@link #setPermit} may be called by other threads than the task's.
  */
 final class KeptContainer {
   private static final Logger LOG = LoggerFactory.getLogger(KeptContainer.class);
+
+  /** Replaces the Engine's error, which can name another temporary file at each attempt. */
+  private static final String DISK_FULL =
+      "a disk of this node is full; free some space, and the container starts by itself";
+
+  private static final Duration DISK_FULL_RETRY = Duration.ofSeconds(2);
 
   private final ContainerTask task;
   private final ContainerFile file;
@@ -268,12 +275,15 @@ final class KeptContainer {
 
   /**
    * Tries again, because a mount or a device may be late after a boot. Some containers never start
-   * again, as after a prune of their network, so a lasting refusal ends the task.
+   * again, as after a prune of their network, so a lasting refusal ends the task. A refusal on a
+   * full disk does not count, because a successor would fail too, and lack the container's files.
    */
   private void onFailedStart(IOException e) throws InterruptedException {
-    String error = ManagedTask.NOT_STARTED + EngineErrors.withFix(ManagedTask.messageOf(e));
+    boolean lacksSpace = e instanceof RefusedException && engine.diskFull.getAsBoolean();
+    String cause = EngineErrors.withFix(ManagedTask.messageOf(e));
+    String error = ManagedTask.NOT_STARTED + (lacksSpace ? DISK_FULL : cause);
     refusedNanos =
-        e instanceof RefusedException
+        e instanceof RefusedException && !lacksSpace
             ? Objects.requireNonNullElse(refusedNanos, System.nanoTime())
             : null;
     if (refusedNanos != null
@@ -281,11 +291,12 @@ final class KeptContainer {
       apply(new KeptState.Abandoned());
       task.end(Phase.FAILED, error, null);
     } else if (task.isActive()) {
-      if (!error.equals(task.stored().err())) {
-        LOG.warn("task {}: {}; will retry", task.task().name(), error);
+      if (!error.equals(task.stored().err()) || KeptState.of(task.stored()) == KeptState.STOPPED) {
+        LOG.warn("task {}: {}; will retry", task.task().name(), ManagedTask.NOT_STARTED + cause);
         apply(new KeptState.StartFailed(error));
       }
-      Thread.sleep(ContainerTask.RETRY); // a failed start has events, which would end a pause
+      // A failed start has events, which would end a pause.
+      Thread.sleep(lacksSpace ? DISK_FULL_RETRY : ContainerTask.RETRY);
     }
   }
 

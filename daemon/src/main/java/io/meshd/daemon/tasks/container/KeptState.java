@@ -89,7 +89,8 @@ enum KeptState {
           task.betweenRuns(history.cancelled(), task.err());
       case KilledWithoutData(var container, var error) ->
           task.betweenRuns(history.stopped(run(container, TaskState.SHUTDOWN)), error);
-      case StartFailed(var error) when task.isBetweenRuns() -> task.betweenRuns(history, error);
+      case StartFailed(var error) when task.isBetweenRuns() ->
+          task.betweenRuns(history.started(), error);
       case Abandoned _ -> task.withRestarts(history.started());
       case ShutDown _ when task.isBetweenRuns() -> {
         Phase last = Phase.valueOf(exits(task).last().end().name());

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.TaskExits;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes.Access;
@@ -18,6 +19,8 @@ import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HeldSlots;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.RestartHistory;
+import io.meshd.daemon.tasks.runtime.RestartPermit;
 import io.meshd.daemon.tasks.runtime.RunningTask;
 import io.meshd.daemon.tasks.runtime.ShutdownStop;
 import io.meshd.daemon.tasks.runtime.StoredTask;
@@ -39,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -67,6 +71,8 @@ class ContainerTaskTest {
 
   private final ApiServer engine =
       new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
+
+  private final AtomicBoolean diskFull = new AtomicBoolean();
 
   @AfterEach
   void close() throws IOException {
@@ -224,6 +230,41 @@ class ContainerTaskTest {
     await().atMost(PATIENT).until(() -> task.status().phase() != Phase.STARTING);
     assertEquals(Phase.RUNNING, task.status().phase());
     task.close();
+  }
+
+  @Test
+  void refusedStartEndsKeptContainersTaskOnlyWhileNoDiskIsFull() throws Exception {
+    AtomicInteger starts = new AtomicInteger();
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/containers/c1/start",
+            _ -> {
+              throw new ApiException(500, "cannot write .tmp" + starts.incrementAndGet());
+            });
+    openEngine(() -> EXITED);
+    String time = "1970-01-01T00:00:00Z";
+    RestartHistory stopped =
+        RestartHistory.EMPTY.stopped(new TaskExits.Run(time, time, "shutdown", 0, false));
+    diskFull.set(true);
+    List<String> errors = new CopyOnWriteArrayList<>();
+    ContainerTask task =
+        begin(
+            stored("any").running(OWN_PID).betweenRuns(stopped, null),
+            (_, status) -> errors.add(String.valueOf(status.err())),
+            Duration.ZERO);
+
+    task.kept.setPermit(new RestartPermit(true, false, "task:1", null));
+
+    await().until(() -> starts.get() >= 2 || task.status().phase().terminal());
+    assertEquals(Phase.STARTING, task.status().phase());
+    assertEquals(1, errors.size(), "each new error is an entry of the Raft log: " + errors);
+    assertTrue(errors.getFirst().contains("a disk of this node is full"), errors::toString);
+
+    diskFull.set(false);
+    assertEquals(Phase.FAILED, awaitEnd(task).phase());
   }
 
   @Test
@@ -624,7 +665,7 @@ class ContainerTaskTest {
                 HostPermissions.NONE,
                 new BridgeSteps(() -> {}, _ -> {}),
                 new UsedSources(folder, new Engine(socket, folder.resolve("own")), HeldSlots.NONE),
-                NoDiskSavers.of(new Engine(socket, folder.resolve("own")), folder)),
+                NoDiskSavers.of(new Engine(socket, folder.resolve("own")), folder, diskFull::get)),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();
@@ -634,7 +675,7 @@ class ContainerTaskTest {
   /** Lets an Engine answer that finds the container in this state. */
   private void openEngine(Supplier<Map<String, Object>> state) throws IOException {
     answer("/version", () -> Map.of("ApiVersion", "1.41", "MinAPIVersion", "1.12"));
-    answer("/containers/c1/json", () -> Map.of("State", state.get()));
+    answer("/containers/c1/json", () -> Map.of("Id", "c1", "State", state.get()));
     engine.openUnix(folder.resolve("engine"));
   }
 

@@ -39,7 +39,7 @@ class KeptStateTest {
           process lost    | -        -          RESTARTING -          -
           service stopped | -        -          -          STOPPED    -
           without data    | -        STOPPED    STOPPED    STOPPED    STOPPED
-          start failed    | -        -          -          RESTARTING STOPPED
+          start failed    | -        -          -          RESTARTING RESTARTING
           abandoned       | -        NEW        RUNNING    RESTARTING RESTARTING
           shut down       | -        -          -          FAILED     SHUTDOWN
           """)
