@@ -59,6 +59,7 @@ public final class StackStart extends CliCommand {
           .keySet()
           .removeIf(name -> name.equals(spec.name()) || order.needs(name).contains(spec.name()));
     }
+    dependencies.keySet().forEach(name -> warnIfScaledToZero(services.get(name).spec()));
     turn.join();
     DeployedSpecs sent = new DeployedSpecs(api(), argument(0));
     TaskStops stops = new TaskStops(session());
@@ -109,6 +110,17 @@ public final class StackStart extends CliCommand {
       group.forEach(name -> all.put(name, new StartConditions(order, services::isJob).of(name)));
     }
     return all;
+  }
+
+  /** A file may ask for 0 replicas, so such a service does not fail the start. */
+  private void warnIfScaledToZero(Services.ServiceSpec spec) {
+    if (DeployedSpecs.replicas(spec) == 0) {
+      session()
+          .err()
+          .println(
+              "WARNING: service %1$s stays stopped: it has 0 replicas. To start it, run `meshctl service scale %1$s=1`"
+                  .formatted(spec.name()));
+    }
   }
 
   private static void refuseMigration(Services.ServiceSpec spec) {

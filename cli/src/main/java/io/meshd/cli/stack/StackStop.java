@@ -89,7 +89,7 @@ public final class StackStop extends CliCommand {
     List<String> older = NodeVersions.older(api(), FORMAT, keeping);
     if (!older.isEmpty()) {
       throw new Failure(
-          "stack stop needs this version on all managers, and on the nodes of plain Compose services: upgrade meshd on %s, or scale the services to 0"
+          "stack stop needs this version on all managers, and on the nodes of plain Compose services: upgrade meshd on %s. Until then, stop a plain service with `docker stop` on its node, which keeps its container. Scale other services to 0, and later back to their replica counts"
               .formatted(String.join(", ", older)));
     }
   }

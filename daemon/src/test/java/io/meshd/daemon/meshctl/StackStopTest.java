@@ -280,6 +280,17 @@ class StackStopTest extends ComposeOnSimulation {
   }
 
   @Test
+  void startWarnsOfAServiceWithoutReplicas() {
+    compose("{db: {}, app: {}}").orFail();
+    meshctl("service scale s_app=0");
+
+    MeshctlResult result = run("stack start s");
+    result.orFail();
+    assertTrue(result.err().contains("s_app stays stopped: it has 0 replicas"), result::toString);
+    assertFalse(result.err().contains("s_db"), result::toString);
+  }
+
+  @Test
   void stoppedContainersOutlastADrain() {
     compose("{db: {}, once: {command: [run=1s]}}").orFail();
     List<String> tasks = tasks();
