@@ -2,6 +2,7 @@ package io.meshd.cli.stack;
 
 import io.meshd.api.OneOffs;
 import io.meshd.api.SourceKind;
+import io.meshd.api.TaskExits;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.CliCommand;
@@ -83,7 +84,7 @@ public final class StackStop extends CliCommand {
   private void requireVersions(List<Tasks.Task> tasks) {
     Set<String> keeping =
         tasks.stream()
-            .filter(task -> ComposeLabels.isPlain(task.spec()) && !task.status().hasEnded())
+            .filter(task -> ComposeLabels.isPlain(task.spec()) && runsOrRestarts(task))
             .flatMap(task -> Stream.ofNullable(task.nodeId()))
             .collect(Collectors.toSet());
     List<String> older = NodeVersions.older(api(), FORMAT, keeping);
@@ -92,6 +93,12 @@ public final class StackStop extends CliCommand {
           "stack stop needs this version on all managers, and on the nodes of plain Compose services: upgrade meshd on %s. Until then, stop a plain service with `docker stop` on its node, which keeps its container. Scale other services to 0, and later back to their replica counts"
               .formatted(String.join(", ", older)));
     }
+  }
+
+  /** A task in a crash loop is shown as ended between two runs. */
+  private static boolean runsOrRestarts(Tasks.Task task) {
+    TaskExits exits = task.status().exits();
+    return !task.status().hasEnded() || (exits != null && !exits.staysStopped());
   }
 
   private void warn(List<String> names) {

@@ -344,6 +344,16 @@ class StackStopTest extends ComposeOnSimulation {
   }
 
   @Test
+  void stopRefusesAnOlderNodeAlsoBetweenTwoRuns() {
+    meshctl("node update --label-add meshd.compose.project.s=data host2");
+    compose("db: {command: [run=1s, exit=1], restart: always}", "--detach").orFail();
+    pass(100);
+    describeNode(2, "meshd.log-format", "17");
+
+    run("stack stop s").assertFails("upgrade meshd on host2");
+  }
+
+  @Test
   void stopOfOtherServicesNeedsNoNewWorker() {
     describeNode(2, "meshd.log-format", "17");
     givenStack(STACK);
