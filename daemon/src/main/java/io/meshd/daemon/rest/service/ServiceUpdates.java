@@ -101,7 +101,7 @@ record ServiceUpdates(
     List<String> dataWarnings =
         new DataChecks(proposer.state(), Instant.parse(cluster.now())).check(service, spec);
     survey.refuseTaken(spec, service.ports(), proposer.state());
-    VanishedSources.refuse(cluster, proposer.state(), service, spec);
+    VanishedSources.refuse(cluster, proposer.state(), service, spec, why != null);
     String rolledBack = why;
     String deploy = why == null ? ServiceRoutes.deploy(exchange) : null;
     RegistryAuth credentials = auth;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.source;
 
+import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,13 +91,19 @@ public final class VanishedSources {
    * @throws ApiException with the node's reason
    */
   public static void refuse(
-      ClusterAccess cluster, ClusterState state, ServiceRecord service, Services.ServiceSpec spec)
+      ClusterAccess cluster,
+      ClusterState state,
+      ServiceRecord service,
+      Services.ServiceSpec spec,
+      boolean rollback)
       throws InterruptedException {
     // The nodes do not know yet that this update gives the data up.
     boolean givesUp =
         DisposableData.isSet(spec.labels()) && !DisposableData.isSet(service.spec().labels());
     boolean onlyStops = !ServiceSpecs.global(spec) && ServiceSpecs.replicas(spec) == 0;
-    if (givesUp || onlyStops || ServiceSpecs.mounts(spec.taskTemplate()).isEmpty()) {
+    List<Containers.Mount> mounts = ServiceSpecs.mounts(spec.taskTemplate());
+    List<Containers.Mount> present = ServiceSpecs.mounts(service.spec().taskTemplate());
+    if (givesUp || mounts.isEmpty() || (onlyStops && mounts.equals(present))) {
       return;
     }
     StateMachine trial = new StateMachine(state);
@@ -108,12 +116,12 @@ public final class VanishedSources {
       return;
     }
     for (long slot : LocalVolumes.slotsInUse(state, updated)) {
-      requireFormerData(cluster, state, updated, slot);
+      requireFormerData(cluster, state, updated, slot, present, rollback);
     }
     List<Query> queries =
         state.tasks().values().stream()
             .filter(task -> task.serviceId().equals(service.id()))
-            .filter(task -> task.running() && !updated.isUpToDate(task))
+            .filter(task -> !onlyStops && task.running() && !updated.isUpToDate(task))
             .flatMap(task -> queries(updated, task, state).stream())
             .distinct()
             .toList();
@@ -135,15 +143,27 @@ public final class VanishedSources {
   }
 
   /**
-   * Checks the sources of a slot that returns to a former node. That node has forgotten the slot
-   * and would start it empty, so here a node that cannot be asked does block the update.
+   * Checks the sources of a slot that returns to a former node, and those that it may have left on
+   * one. The node has no record of them and would start the slot empty, so here a node that cannot
+   * be asked does block the update.
+   *
+   * @param present the mounts before the update
    */
   private static void requireFormerData(
-      ClusterAccess cluster, ClusterState state, ServiceRecord updated, long slot)
+      ClusterAccess cluster,
+      ClusterState state,
+      ServiceRecord updated,
+      long slot,
+      List<Containers.Mount> present,
+      boolean rollback)
       throws InterruptedException {
     VolumeHome home = updated.homes().get(slot);
+    if (home == null) {
+      return;
+    }
     for (SlotSource source : SlotSource.of(updated, slot, home)) {
-      if (home == null || !source.isLeftBehind(home) || !UsedSources.covers(source.mount())) {
+      boolean unsure = !present.contains(source.mount()) && source.mayBeLeftBehind(home, rollback);
+      if (!(unsure || source.isLeftBehind(home)) || !UsedSources.covers(source.mount())) {
         continue;
       }
       NodeRecord node =
@@ -165,10 +185,18 @@ public final class VanishedSources {
         loss = "that node cannot confirm that it still has the data: " + ErrorText.of(e);
       }
       if (!loss.isEmpty()) {
+        String why =
+            unsure
+                ? "has data that may have stayed on %s, to which `meshctl service move` can take it back; it would start on"
+                    .formatted(
+                        home.oldCopies().keySet().stream()
+                            .map(id -> home.hostnameOfCopy(state, id))
+                            .collect(Collectors.joining(" or ")))
+                : "would return to";
         throw ClusterAccess.refused(
             Outcome.Reason.FAILED_PRECONDITION,
-            "service %1$s is unchanged, because %1$s.%2$d would return to %3$s, but %4$s"
-                .formatted(updated.name(), slot, node.hostname(), PlainText.line(loss)));
+            "service %1$s is unchanged, because %1$s.%2$d %3$s %4$s, but %5$s"
+                .formatted(updated.name(), slot, why, node.hostname(), PlainText.line(loss)));
       }
     }
   }

@@ -78,6 +78,20 @@ public record SlotSource(
     return writtenOn != null && !writtenOn.equals(home.nodeId());
   }
 
+  /**
+   * Whether the slot has had this source and another node, but no record says where the data is.
+   * Moves before log format 18 have left such sources.
+   *
+   * @param restored whether a rollback mounts the source, which the home may then have forgotten
+   */
+  public boolean mayBeLeftBehind(VolumeHome home, boolean restored) {
+    return writtenOn == null
+        && own
+        && writable()
+        && !home.oldCopies().isEmpty()
+        && (restored || recorded(mount, home) != null);
+  }
+
   /** Whether the slot writes to the source, or has done so as its own. */
   public boolean hasData() {
     return writable() || writtenOn != null;
