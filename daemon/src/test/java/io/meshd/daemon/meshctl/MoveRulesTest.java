@@ -85,6 +85,10 @@ class MoveRulesTest extends MeshctlOnSimulation {
   /** As after a command that was killed before the copy began. */
   private void givenUnfinishedMove() {
     givenOnHost2("db", ROWS);
+    beginMoveToHost3();
+  }
+
+  private void beginMoveToHost3() {
     String at = simulation.at();
     SlotMove move = new SlotMove("m", "n2", "n3", List.of("rows"), SlotMove.Phase.COPYING, at);
     machine.done(new Command.BeginMove(at, machine.service("db").id(), 1, move));
@@ -211,6 +215,32 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("--no-copy db host3", "its move to host3 is unfinished");
     meshctl("service move db host3");
     assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void rollbackDuringTheCopyCannotExcludeTheTarget() {
+    meshctl("node update --label-add db=yes host2");
+    givenOnHost2("db", ROWS + " --constraint node.labels.db==yes");
+    meshctl("service update --no-resolve-image --constraint-rm node.labels.db==yes db");
+    beginMoveToHost3();
+
+    run("service rollback -d db").assertFails("db.1 is moving to host3");
+
+    meshctl("service move db host3");
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void updateDuringTheCopyMayChangeNeitherConstraintsNorMounts() {
+    givenUnfinishedMove();
+    String update = "service update -d --no-resolve-image ";
+
+    run(update + "--constraint-add node.hostname==host3 db").assertFails("move --cancel db.1");
+    run(update + "--mount-rm /rows db").assertFails("move --cancel db.1");
+    meshctl(update + "--args v2 db");
+
+    meshctl("service move --cancel db");
+    assertEquals("0/1/0", spread("db"));
   }
 
   @Test

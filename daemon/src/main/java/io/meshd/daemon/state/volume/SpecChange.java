@@ -3,13 +3,16 @@ package io.meshd.daemon.state.volume;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Judges a new spec of a service by where its slots have their data, before anything stops. */
@@ -17,6 +20,13 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
 
   /** Why a slot could not run with its data under the new spec, and what to do; or null. */
   public @Nullable String refusal(Instant now) {
+    // Until a copy ends, nobody knows on which of its two nodes the slot will run.
+    for (Map.Entry<Long, SlotMove> move : old.moves().entrySet()) {
+      if (move.getValue().phase() == SlotMove.Phase.COPYING && changesConstraintsOrMounts()) {
+        return "%1$s.%2$d is moving to %3$s, so its constraints and mounts cannot change: wait until the move has ended, or run `meshctl service move --cancel %1$s.%2$d`"
+            .formatted(old.name(), move.getKey(), state.hostname(move.getValue().to()));
+      }
+    }
     ServiceRecord next = old.with(spec);
     // The homes of a service with disposable data are not kept up to date.
     if (!LocalVolumes.areTracked(next) || DisposableData.isSet(old.spec().labels())) {
@@ -63,6 +73,12 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
       }
     }
     return null;
+  }
+
+  private boolean changesConstraintsOrMounts() {
+    Services.TaskSpec before = old.spec().taskTemplate();
+    return !Constraint.of(before).equals(Constraint.of(spec.taskTemplate()))
+        || !ServiceSpecs.mounts(before).equals(ServiceSpecs.mounts(spec.taskTemplate()));
   }
 
   /** Warns of further replicas that mount the source which a held slot has had for itself. */
