@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.rest.move.AbandonedMoves;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
@@ -93,6 +94,17 @@ class MoveRulesTest extends MeshctlOnSimulation {
     SlotMove move = new SlotMove("m", "n2", "n3", List.of("rows"), SlotMove.Phase.COPYING, at);
     machine.done(new Command.BeginMove(at, machine.service("db").id(), 1, move));
     pass(10);
+  }
+
+  /** The old task keeps running, because host2 cannot pull the image that the command sets. */
+  private void givenPausedBy(String command, String image) {
+    simulation.pulls =
+        (pulled, node) ->
+            TaskScript.parse(pulled.startsWith(image) && node.equals("n2") ? "rejected" : "");
+    meshctl(command);
+    pass(60);
+    assertTrue(machine.service("db").updatePaused());
+    assertEquals("0/1/0", spread("db"));
   }
 
   private void givenReadiness(String... responses) {
@@ -283,6 +295,52 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "host3 is paused");
     loseNode(3);
     assertRefused("db host3", "host3 is not ready");
+  }
+
+  @Test
+  void pausedUpdateMustBeRolledBackBeforeAMove() {
+    givenOnHost2("db", ROWS + " --constraint node.hostname==host2");
+    String update = "service update -d --no-resolve-image --image new db";
+    givenPausedBy(update, "new");
+    List<String> task = running("db");
+
+    assertRefused("db host3", "`meshctl service rollback db`");
+    assertRefused("--no-copy db host3", "`meshctl service rollback db`");
+
+    meshctl("service rollback db");
+    assertEquals(task, running("db"));
+    meshctl("service move db host3");
+    meshctl(update);
+    pass(60);
+    assertTrue(meshctl("service ps -f desired-state=running --format {{.Image}} db").contains("new"));
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void pausedRollbackMustBeUndoneBeforeAMove() {
+    givenOnHost2("db", ROWS);
+    meshctl("service update --no-resolve-image --image new db");
+    givenPausedBy("service rollback -d db", "image");
+
+    assertRefused("db host3", "`meshctl service rollback db`");
+
+    meshctl("service rollback db");
+    meshctl("service move db host3");
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void slotThatNoRollbackBringsUpToDateMovesAtZeroReplicas() {
+    givenOnHost2("db", ROWS);
+    givenPausedBy("service update -d --no-resolve-image --image new db", "new");
+    givenPausedBy("service update -d --no-resolve-image --image newer db", "new");
+
+    assertRefused("db host3", "scale the service to 0");
+
+    meshctl("service scale db=0");
+    meshctl("service move db host3");
+    meshctl("service scale db=1");
+    assertEquals("0/0/1", spread("db"));
   }
 
   @Test

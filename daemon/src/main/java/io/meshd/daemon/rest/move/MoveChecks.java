@@ -66,6 +66,24 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
     }
   }
 
+  /**
+   * A move checks and copies for the service's spec, but during an unfinished update the slot's
+   * next task may get that of its present one.
+   */
+  void requireUpToDate() {
+    ServiceRecord service = slot.service();
+    if (slot.homeId().equals(target.id())
+        || slot.tasks().stream().noneMatch(task -> task.wanted() && !service.isUpToDate(task))) {
+      return;
+    }
+    throw refusal(
+        "an unfinished update or rollback has not replaced its task yet; let that finish, or %s, and repeat the move"
+            .formatted(
+                service.rollbackUndoesUpdate(slot.tasks())
+                    ? "undo it with `meshctl service rollback %s`".formatted(service.name())
+                    : "scale the service to 0"));
+  }
+
   /** The service with the constraints that it has once the move is done. */
   private ServiceRecord afterMove() {
     ServiceRecord service = slot.service();

@@ -32,6 +32,7 @@ record MoveReadiness(NodeReader nodes, MoveChecks checks) {
     MovedSlot slot = checks.slot();
     if (ServiceSpecs.container(slot.service().spec())
         && slot.tasks().stream().anyMatch(this::runs)) {
+      checks.requireUpToDate();
       var _ = ask(checks.target(), needsOfTask(false));
     }
   }

@@ -70,6 +70,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
             200, beginWithoutCopy(exchange, proposer, checks, Boolean.TRUE.equals(request.all())));
         return;
       }
+      checks.requireUpToDate();
       move = newMove(slot, target, copied.names(checks.source()));
       new VolumeChecks(cluster, slot, target).requireCopyable(move);
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
