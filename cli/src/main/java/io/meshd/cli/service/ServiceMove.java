@@ -15,6 +15,7 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.UsageFailure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
+import io.meshd.cli.stack.plan.NodeVersions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,9 @@ import picocli.CommandLine.Option;
 
 @Command(description = "Move a replica to another node, with its volumes")
 public final class ServiceMove extends CliCommand {
+  /** The log format of the managers whose copies keep all files and their attributes. */
+  private static final int FORMAT = 18;
+
   @Option(
       names = "--all",
       description = "Also move the slots that share a volume or a path with it (with --no-copy)")
@@ -80,10 +85,22 @@ public final class ServiceMove extends CliCommand {
     } else {
       if (all) {
         confirmOthers();
+      } else if (!noCopy) {
+        requireVersions();
       }
       move(progress);
     }
     return 0;
+  }
+
+  /** A leader of 0.9 would report a copy as checked that lacks files or extended attributes. */
+  private void requireVersions() {
+    List<String> older = NodeVersions.older(api(), FORMAT, Set.of());
+    if (!older.isEmpty()) {
+      throw new Failure(
+          "service move needs this version on all managers to copy volumes: upgrade meshd on %s, or copy the data yourself and use --no-copy"
+              .formatted(String.join(", ", older)));
+    }
   }
 
   /** Slots can share sources in a chain, so a user may not expect all that {@code --all} takes. */

@@ -1,7 +1,9 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Paths;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SlotMove;
@@ -106,5 +108,21 @@ class MoveUpgradeTest extends MeshctlOnSimulation {
     meshctl("service move --no-copy db host2");
     meshctl("service rollback db");
     assertEquals("0/1/0", spread("db"));
+  }
+
+  @Test
+  void copyNeedsUpgradedManagersButAMoveWithoutOneDoesNot() throws IOException {
+    givenDatabaseOnHost2();
+    upgrade(2, 3);
+    List<String> task = running("db");
+
+    run("service move db host3").assertFails("upgrade meshd on host1");
+    String path = Paths.SLOT.replace("{id}", "db") + "move";
+    String response = call("POST", path, "{\"Node\":\"host3\"}").text();
+    assertTrue(response.contains("upgrade all managers"), response);
+    assertEquals(task, running("db"));
+
+    meshctl("service move --no-copy db host3");
+    assertEquals("0/0/1", spread("db"));
   }
 }

@@ -111,6 +111,12 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
     if (ComposeLabels.node(slot.service().spec()) != null) {
       throw refusal("it belongs to a Compose project, whose services stay on the project's node");
     }
+    // An older log format cannot record which sources a copy leaves behind.
+    if (CommandFormat.agreed(slot.state()) < CommandFormat.STORED_HOLDS) {
+      throw refusal(
+          "a copy needs Raft log format %d: upgrade all managers, and any node that `meshctl doctor` reports as too old"
+              .formatted(CommandFormat.STORED_HOLDS));
+    }
     if (slot.homeId().isEmpty()) {
       throw refusal("no node is known to have its data; " + noCopy());
     }
