@@ -42,6 +42,9 @@ class MoveRulesTest extends MeshctlOnSimulation {
 
   private volatile String usersAfterCopy = "";
 
+  /** The response of host2 to the check before a move. */
+  private volatile String size = "{'usedBytes':9}";
+
   /** The responses of host3 to the check before a move. The last one stays. */
   private final Deque<String> readiness = new ConcurrentLinkedDeque<>(List.of("{'spareBytes':9}"));
 
@@ -53,7 +56,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
       users = usersAfterCopy;
       response = lastReport + "\n";
     } else if (path.contains("/volumes/check?")) {
-      response = "{'usedBytes':9}";
+      response = size;
       if (!node.id().equals("n2")) {
         response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
       }
@@ -216,6 +219,17 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "differ in userns-remap");
     givenReadiness("{'pulling':true}", "{'spareBytes':9}");
     run("service move db host3").assertPrints("pulling on host3", "running on host3");
+  }
+
+  @Test
+  void fullTargetIsRefusedAlsoIfTheSizeOfTheVolumesIsUnknown() {
+    givenOnHost2("db", ROWS);
+    size = "{}";
+    givenReadiness("{'spareBytes':-1}");
+    assertRefused("db host3", "the disk of host3 is almost full");
+    givenReadiness("{'spareBytes':9}");
+    assertTrue(run("service move db host3").err().contains("cannot measure the volumes"));
+    assertEquals("0/0/1", spread("db"));
   }
 
   @Test

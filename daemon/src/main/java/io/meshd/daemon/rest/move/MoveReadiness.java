@@ -3,6 +3,7 @@ package io.meshd.daemon.rest.move;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Moves;
+import io.meshd.api.SourceKind;
 import io.meshd.api.settings.SocketPaths;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.http.ApiException;
@@ -63,6 +64,12 @@ record MoveReadiness(NodeReader nodes, MoveChecks checks) {
       throw checks.refusal(
           "the Engines of %s and %s differ in userns-remap, so the files would have the wrong owners"
               .formatted(source.hostname(), target));
+    }
+    // A plugin's volume may not be on the Engine's disk.
+    if (there.spareBytes() < 0
+        && checks.slot().sources().stream().anyMatch(one -> one.kind() == SourceKind.VOLUME)) {
+      throw checks.refusal(
+          "the disk of %s is almost full; free some disk space there".formatted(target));
     }
     Long used = here.usedBytes();
     if (used == null) {
