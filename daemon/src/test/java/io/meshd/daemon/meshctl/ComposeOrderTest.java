@@ -137,6 +137,18 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
+  void failedRerunOfACompletedMigrationStartsNoOldVersion() {
+    givenFirstVersion();
+    String next = project("command: [run=30s]", "v2");
+    compose(next, "--timeout 30s").assertFails("stay stopped");
+    pass(60);
+    scriptNewTasks("run=2s exit=1");
+    compose(next).assertFails("s_migrate", "stay stopped", "--label-rm");
+    pass(1);
+    assertRunning("cache");
+  }
+
+  @Test
   void failureOfAnotherServiceLeavesNothingStopped() {
     givenFirstVersion();
     compose(project("command: [run=60s]", "v2") + "other: {command: [exit=1], restart: 'no'}")

@@ -134,8 +134,9 @@ final class EarlyStops {
   }
 
   /**
-   * After a failed deploy, starts the stopped services whose migration has failed. The others stay
-   * stopped, because their data may have the new format.
+   * After a failed deploy, starts the services that it has stopped for a migration that has failed.
+   * The others stay stopped, because their data may have the new format. That includes those that
+   * an earlier deploy has stopped, whose migration may have completed.
    *
    * @return lines for the error, each after a line feed
    */
@@ -151,7 +152,8 @@ final class EarlyStops {
         }
         List<PlannedService> jobs =
             service.awaitedJobs().stream().filter(job -> now.containsKey(job.name)).toList();
-        if (jobs.stream().anyMatch(job -> failed.contains(job.name))
+        if (service.oldLabels.stoppedFor == null
+            && jobs.stream().anyMatch(job -> failed.contains(job.name))
             && jobs.stream()
                 .allMatch(job -> failed.contains(job.name) ? end(job) : !mayRun(read(job)))) {
           change(service, spec -> spec.withObject("/Labels").remove(ComposeLabels.STOPPED_FOR));
