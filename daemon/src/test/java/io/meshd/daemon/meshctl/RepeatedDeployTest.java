@@ -3,6 +3,7 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.settings.ComposeLabels;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,25 @@ class RepeatedDeployTest extends ReleaseOnSimulation {
     assertEquals(code, result.exitCode(), result::toString);
     assertEquals(List.of(a), runningScripts("s_a"));
     assertEquals(List.of("v1"), runningScripts("s_b"));
+  }
+
+  @Test
+  void retryWithinTheMonitorTimeKeepsTheFailureAction() {
+    String file = "web: {Script: %s, UpdateConfig: {FailureAction: rollback, Monitor: 60s}}";
+    givenStack(file.formatted("v1"));
+    deploy(file.formatted("run=40s exit=1"), "--timeout 10s").assertFails("not converged");
+    deploy(file.formatted("run=40s exit=1")).assertFails("rollback completed");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void repetitionFromAnotherDirectoryKeepsThePreviousSpec() {
+    compose("web: {command: [v1]}").orFail();
+    compose("web: {command: [v2]}").orFail();
+    meshctl("service update -d --label-add " + ComposeLabels.DIRECTORY + "=/other s_web");
+    compose("web: {command: [v2]}").orFail();
+    meshctl("service rollback s_web");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
   }
 
   @Test

@@ -189,6 +189,23 @@ class StackStopTest extends ComposeOnSimulation {
         runningScripts("s_web"));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void failedStartAfterARollbackDoesNotReturnToTheUndoneRelease(boolean deploys) {
+    String file = "web: {Script: %s, UpdateConfig: {FailureAction: rollback}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl("stack stop s");
+    meshctl("stack rollback s");
+
+    scriptNewTasks("run=2s exit=1");
+    (deploys ? deploy(file.formatted("v1"), "--detach") : run("stack start -d s")).orFail();
+    pass(10);
+    scriptNewTasks("");
+    pass(120);
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
   @Test
   void deployStartsStoppedServices() {
     compose(PROJECT).orFail();

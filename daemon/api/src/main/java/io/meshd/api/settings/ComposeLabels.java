@@ -317,6 +317,14 @@ public final class ComposeLabels {
     return spec.withLabels(others);
   }
 
+  /** The spec without the labels {@link #OUTSIDE_RELEASES}. */
+  public static Services.ServiceSpec release(Services.ServiceSpec spec) {
+    Map<String, String> labels =
+        new LinkedHashMap<>(Objects.requireNonNullElse(spec.labels(), Map.of()));
+    labels.keySet().removeAll(OUTSIDE_RELEASES);
+    return spec.withLabels(labels);
+  }
+
   /** The spec, with the label {@link #STOPPED} if the {@code present} one has it. */
   public static Services.ServiceSpec withStopOf(
       Services.ServiceSpec spec, Services.ServiceSpec present) {

@@ -7,9 +7,6 @@ import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.DeployMark;
 import io.meshd.daemon.state.ServiceRecord;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decides to which spec a rollback returns after an update, and which deploy that would undo. */
@@ -19,27 +16,23 @@ final class PreviousSpec {
   /** {@code deploy}: the ID of the deploy that the update is part of, or null. */
   static void update(
       Draft draft, ServiceRecord old, ServiceRecord.Edit edit, @Nullable String deploy) {
-    ServiceSpec previous = old.spec();
-    if (deploy != null && edit.spec.equals(previous)) {
-      if (old.updateIs(UpdateState.COMPLETED) && edit.specVersion == old.specVersion()) {
-        edit.updateStatus = old.updateStatus(); // any other update is tried again
+    boolean knowsStops = draft.means(CommandFormat.COMPOSE_ORDER);
+    boolean byDeploy = deploy != null;
+    boolean undoPoints = draft.means(CommandFormat.UNDO_POINTS);
+    if (undoPoints
+        ? keepsVersion(old, edit, byDeploy)
+        : keptVersionUntil09(old.spec(), edit.spec, byDeploy, knowsStops)) {
+      // A repeated deploy leaves the monitoring of its update as it is, and retries a failed one.
+      if (byDeploy
+          && (undoPoints || edit.spec.equals(old.spec()))
+          && edit.specVersion == old.specVersion()
+          && (old.updateIs(UpdateState.COMPLETED)
+              || (undoPoints && old.updateIs(UpdateState.UPDATING)))) {
+        edit.updateStatus = old.updateStatus();
       }
       return;
     }
-    if (draft.means(CommandFormat.COMPOSE_ORDER)) {
-      // A stop for a migration, and its end, are no versions to which a rollback could return.
-      previous = ComposeLabels.withoutStop(old.spec());
-      if (!edit.spec.equals(old.spec()) && ComposeLabels.withoutStop(edit.spec).equals(previous)) {
-        return;
-      }
-    }
-    if (draft.means(CommandFormat.STOPPED_SERVICES) && onlyStarts(old.spec(), edit.spec)) {
-      return;
-    }
-    if (deploy != null && onlyRestarts(previous, edit.spec)) {
-      return;
-    }
-    edit.previousSpec = previous;
+    edit.previousSpec = knowsStops ? ComposeLabels.withoutStop(old.spec()) : old.spec();
     edit.previousSpecVersion = old.specVersion();
     edit.previousRegistryAuth = old.registryAuth();
     if (deploy != null) {
@@ -49,23 +42,35 @@ final class PreviousSpec {
     }
   }
 
-  /** Whether the update starts a stopped service or container, and changes nothing else. */
-  private static boolean onlyStarts(ServiceSpec old, ServiceSpec spec) {
-    ServiceSpec before = withoutStart(old);
-    ServiceSpec after = withoutStart(spec);
+  /**
+   * Whether the update brings no new version, so that the previous spec stays. That is a repeated
+   * deploy, a stop, a start, or another change of {@link ComposeLabels#OUTSIDE_RELEASES}. Any other
+   * update counts even if it changes nothing, as in Swarm.
+   *
+   * <p>An update that interrupts a rollback always counts. The leader then replaces the remaining
+   * tasks in an ordinary update, whose failure must not restore the spec that was being undone.
+   */
+  private static boolean keepsVersion(
+      ServiceRecord old, ServiceRecord.Edit edit, boolean byDeploy) {
+    if (old.updateIs(UpdateState.ROLLBACK_STARTED) || old.updateIs(UpdateState.ROLLBACK_PAUSED)) {
+      return false;
+    }
+    ServiceSpec before = ComposeLabels.release(old.spec());
+    ServiceSpec after = ComposeLabels.release(edit.spec);
+    boolean starts = ComposeLabels.isStopped(old.spec()) && !ComposeLabels.isStopped(edit.spec);
     return before.equals(after)
-        ? !old.equals(spec)
-        : ComposeLabels.isStopped(old)
-            && !ComposeLabels.isStopped(spec)
-            && onlyRestarts(before, after);
+        ? byDeploy || !edit.spec.equals(old.spec())
+        : (byDeploy || starts) && onlyRestarts(before, after);
   }
 
-  private static ServiceSpec withoutStart(ServiceSpec spec) {
-    Map<String, String> labels =
-        new HashMap<>(
-            Objects.requireNonNullElse(ComposeLabels.withoutStop(spec).labels(), Map.of()));
-    labels.remove(ComposeLabels.START);
-    return spec.withLabels(labels);
+  /** The rule for older log entries. Of the labels, it ignores only a stop for a migration. */
+  private static boolean keptVersionUntil09(
+      ServiceSpec old, ServiceSpec spec, boolean byDeploy, boolean knowsStops) {
+    ServiceSpec previous = knowsStops ? ComposeLabels.withoutStop(old) : old;
+    return spec.equals(old)
+        ? byDeploy
+        : (knowsStops && ComposeLabels.withoutStop(spec).equals(previous))
+            || (byDeploy && onlyRestarts(previous, spec));
   }
 
   /** A restart that fails must not make the leader go back to an older version. */
