@@ -207,6 +207,18 @@ class StackStopTest extends ComposeOnSimulation {
   }
 
   @Test
+  void stopAndStartKeepThePreviousSpecOfAServiceWithUpdateSettings() {
+    String file = "web: {Script: %s, UpdateConfig: {Delay: 1s}, RollbackConfig: {Delay: 1s}}";
+    givenStack(file.formatted("v1"));
+    givenStack(file.formatted("v2"));
+    meshctl("stack stop s");
+    meshctl("stack start s");
+
+    meshctl("service rollback s_web");
+    assertEquals(List.of("v1"), runningScripts("s_web"));
+  }
+
+  @Test
   void deployStartsStoppedServices() {
     compose(PROJECT).orFail();
     List<String> db = running("s_db");

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rewrites the parts of a service update that mean the same as before in the words of the old spec.
  * The state compares specs literally, and would replace the tasks when their template or a
- * host-mode port is only written in another way.
+ * host-mode port is only written in another way. A stop would likewise count as a new version.
  */
 final class ServiceEdit {
   private ServiceEdit() {}
@@ -34,12 +34,19 @@ final class ServiceEdit {
         requested.labels(),
         sameTasks ? withPlacement(old.taskTemplate(), requested) : requested.taskTemplate(),
         requested.mode(),
-        requested.updateConfig(),
-        requested.rollbackConfig(),
+        config(requested.updateConfig(), old.updateConfig()),
+        config(requested.rollbackConfig(), old.rollbackConfig()),
         sameTasks ? old.networks() : requested.networks(),
         endpoint == null
             ? null
             : endpoint.with(endpoint.mode(), ports(endpoint.ports(), ServiceSpecs.ports(old))));
+  }
+
+  /** Clients read these settings with defaults filled in, and send them back that way. */
+  private static Services.@Nullable UpdateConfig config(
+      Services.@Nullable UpdateConfig requested, Services.@Nullable UpdateConfig old) {
+    boolean same = Objects.equals(ServiceView.completed(requested), ServiceView.completed(old));
+    return same ? old : requested;
   }
 
   /** Compares with what clients read first: most edits send the template back as it was. */

@@ -147,7 +147,7 @@ final class ServiceView {
             : endpoint);
   }
 
-  private static Services.@Nullable UpdateConfig completed(Services.@Nullable UpdateConfig config) {
+  static Services.@Nullable UpdateConfig completed(Services.@Nullable UpdateConfig config) {
     return config == null
         ? null
         : new Services.UpdateConfig(
