@@ -14,6 +14,7 @@ import java.util.TreeMap;
 /**
  * Identifies what a deploy sends, so that the leader recognizes a repetition. It leaves out the
  * fields that depend on the services as they run, because an earlier attempt has changed those.
+ * That attempt has also pulled the images, and a service may be tied to a node that has its image.
  */
 final class ReleaseDigest {
   private ReleaseDigest() {}
@@ -24,6 +25,10 @@ final class ReleaseDigest {
     for (JsonNode sent : specs) {
       ObjectNode spec = sent.deepCopy();
       spec.withObject("/Labels").remove(ComposeLabels.OUTSIDE_RELEASES);
+      spec.withObject("/Labels").remove(ComposeLabels.IMAGE_ORIGIN);
+      String tie = ComposeLabels.tieTo(ComposeLabels.of(spec).node);
+      spec.withArray("/TaskTemplate/Placement/Constraints")
+          .removeIf(constraint -> constraint.asText().equals(tie));
       spec.withObject("/TaskTemplate").remove("ForceUpdate");
       spec.withObject("/TaskTemplate/Placement").remove("Platforms");
       spec.withObject("/TaskTemplate/ContainerSpec/Labels").remove(ComposeLabels.KEEP_VOLUMES);

@@ -41,6 +41,9 @@ abstract class ComposeOnSimulation extends MeshctlOnSimulation {
   /** The manager's image for a reference, as its Engine inspects it; null if it has none. */
   volatile Function<String, @Nullable Object> images = _ -> null;
 
+  /** Whether the manager has an Engine, without which a deploy pulls nothing. */
+  volatile boolean hasEngine;
+
   volatile DefaultHostIps hostIps = new DefaultHostIps("", "");
 
   @BeforeEach
@@ -55,7 +58,7 @@ abstract class ComposeOnSimulation extends MeshctlOnSimulation {
                 .toList());
     serve(Paths.NODE_HOST_IPS, _ -> hostIps);
     serve("/volumes", _ -> Map.of("Volumes", volumes));
-    serve("/images/json", _ -> null);
+    serve("/images/json", _ -> hasEngine ? List.of() : null);
     serve("/images/{image}/json", exchange -> images.apply(exchange.param("image")));
   }
 

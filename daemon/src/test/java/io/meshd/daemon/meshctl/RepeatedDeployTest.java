@@ -3,11 +3,18 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.hash.Hashing;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.daemon.http.Routes.Access;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The attempts to deploy the same files are one release for a rollback. */
 class RepeatedDeployTest extends ReleaseOnSimulation {
@@ -79,6 +86,56 @@ class RepeatedDeployTest extends ReleaseOnSimulation {
     }
     meshctl("stack rollback s");
     assertEquals("db:1", spec("s_db").at("/TaskTemplate/ContainerSpec/Image").asText());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void retryAfterThePullsIsTheSameRelease(int replicas) {
+    givenRegistry();
+    String project =
+        """
+        api: {image: 'api:%d', command: [start=30s]}
+        web: {image: 'web:%1$d', restart: 'no', deploy: {replicas: %2$d}, depends_on: {api: {condition: service_healthy}}}
+        """;
+    compose(project.formatted(1, replicas)).orFail();
+    compose(project.formatted(2, replicas), "--timeout 10s").assertFails("held back");
+    compose(project.formatted(2, replicas)).orFail();
+    assertTrue(ComposeLabels.of(spec("s_web")).localImage);
+    meshctl("stack rollback s");
+    String image = spec("s_api").at("/TaskTemplate/ContainerSpec/Image").asText();
+    assertTrue(image.startsWith("api:1"), image);
+  }
+
+  /** The registry has every tag, and the manager's Engine has those that it has pulled. */
+  private void givenRegistry() {
+    Set<String> pulled = ConcurrentHashMap.newKeySet();
+    hasEngine = true;
+    images =
+        reference -> {
+          String tag = reference.replaceFirst("@.*", "");
+          String digest = tag.replaceFirst(":.*", "") + "@" + digest(tag);
+          return pulled.contains(tag)
+              ? Map.of("Id", digest("id " + tag), "RepoDigests", List.of(digest))
+              : null;
+        };
+    serve(
+        "/distribution/{image}/json",
+        call -> Map.of("Descriptor", Map.of("digest", digest(call.param("image")))));
+    server
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/images/create",
+            call -> {
+              String name = Objects.requireNonNull(call.query("fromImage"));
+              pulled.add(name.replaceFirst(".*/", "") + ":" + call.query("tag"));
+              call.respond(200, Map.of("status", "done"));
+            });
+  }
+
+  private static String digest(String reference) {
+    return "sha256:" + Hashing.sha256().hashUnencodedChars(reference.replaceFirst("@.*", ""));
   }
 
   @Test

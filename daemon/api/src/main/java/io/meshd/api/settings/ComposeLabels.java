@@ -124,6 +124,10 @@ public final class ComposeLabels {
   public static final List<String> OUTSIDE_RELEASES =
       List.of(STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED);
 
+  /** The labels that say how a deploy has found the image, whose version the spec itself names. */
+  public static final List<String> IMAGE_ORIGIN =
+      List.of(LOCAL_IMAGE, PLATFORMS, TAG_ID, IMAGE_CHOICE);
+
   private ComposeLabels() {}
 
   /** The labels of a service and of its containers. An absent label is null, false or empty. */
