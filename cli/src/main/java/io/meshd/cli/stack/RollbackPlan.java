@@ -174,7 +174,11 @@ final class RollbackPlan implements DeployPlan {
       return alreadyUndone(step);
     }
     jobs.cancelWaiting(); // an attempt may have failed meanwhile
-    if (!step.hasUndoPoint()) {
+    if (!step.hasUndoPoint() && step.undone()) {
+      // The paused rollback has swapped the two specs. This update makes both the restored one.
+      post(step.service(), step.spec(), "none");
+      var _ = VersionedChange.make(() -> post(read(step), step.spec(), "previous"));
+    } else if (!step.hasUndoPoint()) {
       post(step.service(), step.spec(), "previous");
     } else {
       if (step.stoppedAtEngine()) {

@@ -380,5 +380,21 @@ class StackRollbackTest extends ReleaseOnSimulation {
       assertEquals(code, result.exitCode(), result::toString);
       assertEquals(scripts, String.join(" ", this.runningScripts("s_web")));
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void pausedRollbackIsTriedAgainWithTheRestoredSpec(boolean upgrade) {
+      this.givenStack(WEB.formatted("v1", 2));
+      this.givenStack(WEB.formatted("v2", 2));
+      this.scriptNewTasks("exit=1");
+      this.run("stack rollback s").assertFails("rollback paused");
+      this.scriptNewTasks("");
+      for (int node = 1; upgrade && node <= 3; node++) {
+        this.machine.describe("n" + node, engineLabels(CommandFormat.CURRENT));
+      }
+      this.meshctl("stack rollback s");
+      assertEquals(List.of("v1", "v1"), this.runningScripts("s_web"));
+      this.run("stack rollback s").assertPrints("rolled back already");
+    }
   }
 }
