@@ -41,6 +41,11 @@ final class DeployUndo {
     Predicate<Services.Service> ofDeploy =
         one -> isOf(id, one) && UndoChoice.undoOf(one).since() != Deploys.Since.OUTDATED;
     UndoChoice choice = choose(ofDeploy, false);
+    if (choice.steps.isEmpty() && !choice.relabelled.isEmpty()) {
+      throw new Failure(
+          "stack %s cannot be rolled back: its last deploy has changed only meshd's own labels of %s, and managers of meshd 0.9 keep no earlier spec. To go back, deploy the older file"
+              .formatted(stack, String.join(", ", choice.relabelled)));
+    }
     RollbackPlan plan = plan(choice);
     if (!plan.errors().isEmpty()) {
       throw new Failure(

@@ -27,6 +27,9 @@ final class UndoChoice {
   /** The names of those among them that somebody has edited. */
   final List<String> edited = new ArrayList<>();
 
+  /** The names of those among them whose previous spec a repeated deploy has replaced. */
+  final List<String> relabelled = new ArrayList<>();
+
   /** The names of the jobs whose runs the deploy has started. Other names are ignored. */
   final List<String> jobs = new ArrayList<>();
 
@@ -55,6 +58,9 @@ final class UndoChoice {
       leave(name, "somebody has changed it after that deploy, and a rollback would undo that too");
     } else if (spec == null) {
       leave(name, "that deploy has created it");
+    } else if (isOnlyRelabelled(service)) {
+      relabelled.add(name);
+      leave(name, "that deploy has changed only meshd's own labels");
     } else if (protectsData && mayHaveChangedData(service.spec(), spec, rollout)) {
       leave(
           name,
@@ -87,6 +93,14 @@ final class UndoChoice {
     return update != null && update.rollback()
         ? new Deploys.Undo(Since.UNDONE, null, service.spec())
         : new Deploys.Undo(Since.EDITED, null, null);
+  }
+
+  /** Managers of meshd 0.9 record such a deploy as a release, and forget the spec before it. */
+  private static boolean isOnlyRelabelled(Services.Service service) {
+    Services.ServiceSpec previous = service.previousSpec();
+    return Objects.requireNonNull(service.deploy()).current()
+        && previous != null
+        && ComposeLabels.release(previous).equals(ComposeLabels.release(service.spec()));
   }
 
   private static boolean isStoppedByUser(Rollout rollout) {

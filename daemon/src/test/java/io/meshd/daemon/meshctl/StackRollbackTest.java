@@ -365,6 +365,19 @@ class StackRollbackTest extends ReleaseOnSimulation {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rollbackFailsIfARepetitionHasReplacedThePreviousSpec(boolean upgrade) {
+      String file = "web: {Script: %s, Labels: {meshd.compose.directory: %s}}";
+      this.givenStack(file.formatted("v1", "/a"));
+      this.givenStack(file.formatted("v2", "/a"));
+      this.givenStack(file.formatted("v2", "/b"));
+      for (int node = 1; upgrade && node <= 3; node++) {
+        this.machine.describe("n" + node, engineLabels(CommandFormat.CURRENT));
+      }
+      this.run("stack rollback s").assertFails("s_web", "deploy the older file");
+    }
+
+    @ParameterizedTest
     @CsvSource({"false, false, 0, v1", "false, true, 1, v2 v2", "true, true, 0, v1 v1"})
     void deployOfTheOlderFormatIsUndone(boolean upgrade, boolean scale, int code, String scripts) {
       this.givenStack(WEB.formatted("v1", 1));
