@@ -128,6 +128,27 @@ class ImageNeedsTest extends ReleaseOnSimulation {
     assertEquals(List.of(3, 4), versions());
   }
 
+  @ParameterizedTest
+  @CsvSource({"stack stop s, stack start -d s", "service scale s_db=0, service scale -d s_db=1"})
+  void stopAndStartAfterFailedUpdatesKeepAllVersions(String stop, String start) {
+    create("s_db", DATA + " --label com.docker.stack.namespace=s", "app:1");
+    update("s_db", "--image app:2 --args exit=1");
+    update("s_db", "--image app:3");
+    for (String command : List.of(stop, start)) {
+      meshctl(command);
+      pass(30);
+      assertTrue(needs("app:1"), command);
+    }
+  }
+
+  @Test
+  void completedJobWithDataNeedsNoOlderVersions() {
+    create("backup", DATA + " --mode replicated-job", "app:1 run=1s");
+    update("backup", "--image app:2");
+    update("backup", "--image app:3");
+    assertEquals(List.of(2, 3), versions());
+  }
+
   @Test
   void imageThatWroteTheDataOutlastsFailedUpgrades() {
     create("db", DATA, "app:1");

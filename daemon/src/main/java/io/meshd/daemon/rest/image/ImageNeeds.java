@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.image;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.http.ApiException;
@@ -12,6 +13,8 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.ImageReferences;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.LastImages;
 import java.io.IOException;
 import java.util.List;
@@ -87,14 +90,26 @@ public final class ImageNeeds {
                         || id.startsWith(reference)
                         || id.startsWith("sha256:" + reference))
         || LastImages.include(state, keys)
-        || state.services().values().stream().anyMatch(service -> mayReturnTo(service, names));
+        || state.services().values().stream().anyMatch(one -> mayReturnTo(state, one, names));
   }
 
-  /** After several failed updates, no stored spec has the version that opens a service's data. */
-  private static boolean mayReturnTo(ServiceRecord service, List<String> names) {
+  /**
+   * After several failed updates, no stored spec has the version that opens a service's data. The
+   * update's status alone does not tell, because a stop or a scale clears it.
+   */
+  private static boolean mayReturnTo(
+      ClusterState state, ServiceRecord service, List<String> names) {
     String image = RegistryAuth.imageOf(service.spec().taskTemplate());
-    return service.updatePaused()
-        && LastImages.writesToStorage(service)
-        && names.stream().anyMatch(name -> ImageReferences.shareRepository(name, image));
+    return LastImages.writesToStorage(service)
+        && names.stream().anyMatch(name -> ImageReferences.shareRepository(name, image))
+        && (service.updatePaused()
+            || state.tasks().values().stream().noneMatch(task -> works(service, task)));
+  }
+
+  private static boolean works(ServiceRecord service, TaskRecord task) {
+    boolean completed = service.isUpToDate(task) && task.status().shown() == TaskState.COMPLETE;
+    return task.serviceId().equals(service.id())
+        && ServiceSpecs.wantsTasks(service.spec())
+        && (task.running() || completed);
   }
 }
