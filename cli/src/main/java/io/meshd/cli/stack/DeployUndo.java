@@ -95,7 +95,8 @@ final class DeployUndo {
   String afterFailure(String id, DeployedSpecs deployed) {
     UndoChoice choice = choose(one -> deployed.hasChanged(one, id), true);
     // An earlier attempt may have succeeded long ago, so only a person undoes that.
-    UndoChoice earlier = choose(one -> isOf(id, one) && !deployed.hasChanged(one, id), false);
+    UndoChoice earlier = choose(one -> isOf(id, one) && !deployed.hasChanged(one, id), true);
+    earlier.upgraded.forEach(choice::leaveUpgraded);
     earlier.edited.forEach(
         name ->
             choice.leave(

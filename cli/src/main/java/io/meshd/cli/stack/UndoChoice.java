@@ -30,6 +30,9 @@ final class UndoChoice {
   /** The names of those among them whose previous spec a repeated deploy has replaced. */
   final List<String> relabelled = new ArrayList<>();
 
+  /** The names of those among them whose new image may have changed their data. */
+  final List<String> upgraded = new ArrayList<>();
+
   /** The names of the jobs whose runs the deploy has started. Other names are ignored. */
   final List<String> jobs = new ArrayList<>();
 
@@ -62,10 +65,7 @@ final class UndoChoice {
       relabelled.add(name);
       leave(name, "that deploy has changed only meshd's own labels");
     } else if (protectsData && mayHaveChangedData(service.spec(), spec, rollout)) {
-      leave(
-          name,
-          "its new image has run, and may have changed its data. If the old one can read that, run `meshctl service rollback %s`"
-              .formatted(name));
+      leaveUpgraded(name);
     } else {
       boolean atEngine =
           !stopped
@@ -73,6 +73,14 @@ final class UndoChoice {
               && isStoppedByUser(rollout);
       steps.add(new RollbackPlan.Step(service, spec, undo.since() == Since.UNDONE, atEngine));
     }
+  }
+
+  void leaveUpgraded(String name) {
+    upgraded.add(name);
+    leave(
+        name,
+        "its new image has run, and may have changed its data. If the old one can read that, run `meshctl service rollback %s`"
+            .formatted(name));
   }
 
   void leave(String name, String reason) {

@@ -82,7 +82,8 @@ class RepeatedDeployTest extends ReleaseOnSimulation {
         "{db: {TaskTemplate: {ContainerSpec: {Image: 'db:%s', Mounts: [{Type: volume, Source: rows, Target: /d}]}}}, app: {Script: %s}}";
     givenStack(file.formatted(1, "v1"));
     for (int attempt = 0; attempt < 2; attempt++) {
-      deploy(file.formatted(2, "run=3s exit=1"), "--rollback-on-failure").assertFails("s_db stays");
+      deploy(file.formatted(2, "run=3s exit=1"), "--rollback-on-failure")
+          .assertFails("s_db stays as it is: its new image has run");
     }
     meshctl("stack rollback s");
     assertEquals("db:1", spec("s_db").at("/TaskTemplate/ContainerSpec/Image").asText());
