@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.hash.Hashing;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -163,6 +165,20 @@ class RepeatedDeployTest extends ReleaseOnSimulation {
     meshctl("service update --args v9 s_web");
     deploy(WEB.formatted("run=2s exit=1", 1), "--rollback-on-failure").assertFails("back: s_web");
     assertEquals(List.of("v9"), runningScripts("s_web"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"run=1s", "run=10s"})
+  void jobRunsOnceIfTheResponseToItsUpdateIsLost(String migration) {
+    givenStack(RELEASE.formatted("run=1s", "v1", "v1"));
+    AtomicInteger updates = new AtomicInteger();
+    leader.losesResponse =
+        command ->
+            command instanceof Command.UpdateService update
+                && update.spec().name().equals("s_migrate")
+                && updates.incrementAndGet() == 1;
+    deploy(RELEASE.formatted(migration, "v2", "v1")).assertPrints("retrying", "is deployed");
+    assertEquals(1, updates.get());
   }
 
   @Test

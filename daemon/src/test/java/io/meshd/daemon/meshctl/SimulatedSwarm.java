@@ -8,8 +8,10 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ final class SimulatedSwarm extends TestSwarm {
 
   /** While it is false, requests fail as they do during an election. */
   volatile boolean responds = true;
+
+  /** The commands that are applied, although their requests fail. */
+  volatile Predicate<Command> losesResponse = _ -> false;
 
   SimulatedSwarm(TestCluster cluster, Simulation simulation, Supplier<Duration> latency) {
     super(cluster, true, true);
@@ -47,7 +52,14 @@ final class SimulatedSwarm extends TestSwarm {
     } catch (RuntimeException | AssertionError e) {
       failure = e;
     }
-    return cluster.proposer(cluster::apply);
+    return cluster.proposer(
+        command -> {
+          var outcome = cluster.apply(command);
+          if (losesResponse.test(command)) {
+            throw new ApiException(503, RaftProposer.NO_LEADER);
+          }
+          return outcome;
+        });
   }
 
   /** Throws on the test's thread what the simulation has thrown during a request. */

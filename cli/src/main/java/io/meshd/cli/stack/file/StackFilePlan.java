@@ -58,6 +58,9 @@ public final class StackFilePlan implements DeployPlan {
   private final Map<String, String> awaitedOutside;
   private final PlanCheck check;
 
+  /** The run that each job had before the first attempt to send it; empty for a new job. */
+  private final Map<String, String> runsBefore = new HashMap<>();
+
   private StackFilePlan(
       Session session,
       String stack,
@@ -299,6 +302,9 @@ public final class StackFilePlan implements DeployPlan {
     // The client's version may be old by now. A superseded deploy, or an attempt whose response was
     // lost, may have created the service.
     JsonNode now = session.api().find(Paths.SERVICES, name, "");
+    if (AwaitedJobs.isJob(write) && hasArrived(write, now)) {
+      return "Waiting for the running job " + name; // another update would restart it
+    }
     if (now == null
         || !now.at("/Spec/Name").asText().equals(name)
         || (write.creates() && !now.at("/Spec" + STACK).equals(write.body().at(STACK)))) {
@@ -313,6 +319,14 @@ public final class StackFilePlan implements DeployPlan {
     String path = "%s/%s/update?version=%s".formatted(Paths.SERVICES, id, now.at("/Version/Index"));
     post(DeployPlan.inDeploy(path, deploy), write);
     return "Updating service %s (id: %s)".formatted(name, id);
+  }
+
+  /** Whether an attempt whose response was lost has started a run of the job with this spec. */
+  private boolean hasArrived(ClientRequest job, @Nullable JsonNode now) {
+    String run = now == null ? "" : now.at("/JobStatus/JobIteration").toString();
+    DryRuns.Call update = new DryRuns.Call(DryRuns.UPDATE_SERVICE, subject(job), job.body());
+    return !runsBefore.computeIfAbsent(job.name(), _ -> run).equals(run)
+        && new PlanCheck(api, List.of(update)).changesNothing(subject(job));
   }
 
   private void post(String path, ClientRequest write) {
