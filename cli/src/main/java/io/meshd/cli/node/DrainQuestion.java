@@ -1,4 +1,5 @@
 package io.meshd.cli.node;
+import io.meshd.api.settings.ComposeLabels;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
@@ -15,7 +16,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Names the slots that will wait for a drained node, and the services whose data stays behind, and
+ * Names the slots and Compose services that will wait for a drained node, and the services whose data stays behind, and
  * lets an operator change their mind.
  */
 record DrainQuestion(Session session) {
@@ -28,7 +29,16 @@ record DrainQuestion(Session session) {
     List<String> lines = new ArrayList<>();
     for (Services.Service service : services) {
       ServiceVolumes volumes = service.localVolumes();
-      if (volumes == null || service.jobStatus() != null) {
+      if (service.jobStatus() != null) {
+        continue;
+      }
+      if (isTied(service, node) && (volumes == null || volumes.heldSlots().isEmpty()) && !wantedTasks(service).isEmpty()) {
+          lines.add(
+              "%s will stop and wait for %s, which is the node of its Compose project"
+                  .formatted(service.spec().name(), hostname));
+          continue;
+        }
+      if (volumes == null) {
         continue;
       }
       List<Tasks.Task> tasks = wantedTasks(service);
@@ -48,8 +58,7 @@ record DrainQuestion(Session session) {
                       name,
                       hostname,
                       volumes.text(slot),
-                      volumes.movable()
-                              && volumes.names().stream().noneMatch(one -> one.startsWith("/"))
+                      volumes.movable() && ComposeLabels.node(service.spec()) == null && volumes.names().stream().noneMatch(one -> one.startsWith("/"))
                           ? "; to run it elsewhere, use `meshctl service move " + name + " NODE`"
                           : ""));
         }
@@ -65,6 +74,12 @@ record DrainQuestion(Session session) {
     }
     lines.forEach(line -> session.err().println("WARNING: " + line));
     return !lines.isEmpty();
+  }
+
+  private static boolean isTied(Services.Service service, Nodes.Node node) {
+    Services.Placement placement = service.spec().taskTemplate().placement();
+    List<String> constraints = placement == null ? null : placement.constraints();
+    return constraints != null && constraints.contains(ComposeLabels.tieTo(node.id()));
   }
 
   private List<Tasks.Task> wantedTasks(Services.Service service) {

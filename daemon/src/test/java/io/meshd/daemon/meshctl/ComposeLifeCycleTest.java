@@ -105,6 +105,14 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   }
 
   @Test
+  void drainWarnsThatTiedServicesWithoutDataWillWait() {
+    compose("web: {}").orFail();
+
+    assertEquals("WARNING: s_web will stop and wait for host1, which is the node of its Compose project", run("node drain --dry-run host1").err().lines().findFirst().orElse(""));
+    assertEquals("", run("node drain --dry-run host2").err());
+  }
+
+  @Test
   void drainOfTheProjectsNodeDoesNotScatterItsServices() {
     compose("web: {}").orFail();
     meshctl("node update --availability drain host1");
