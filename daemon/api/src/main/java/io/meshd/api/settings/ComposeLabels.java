@@ -295,7 +295,7 @@ public final class ComposeLabels {
 
   /** How a project gets from its node to another. */
   public static String howToLeave(String stack, String node) {
-    return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there with --accept-data"
+    return "restore the project's files on another manager, run `meshctl stack rm %1$s` and `meshctl node update --label-rm %2$s%1$s %3$s`, and deploy there with --accept-data; with only a dump, deploy the database alone first and load it"
         .formatted(stack, PROJECT, node);
   }
 
