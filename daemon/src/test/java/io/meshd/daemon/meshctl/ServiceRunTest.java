@@ -15,6 +15,7 @@ import io.meshd.api.TaskState;
 import io.meshd.api.VersionFloor;
 import io.meshd.api.http.ExecFrames;
 import io.meshd.api.settings.ComposeLabels;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes.Access;
@@ -29,7 +30,9 @@ import io.meshd.daemon.state.view.NodeSecrets;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -383,6 +386,30 @@ class ServiceRunTest extends ComposeOnSimulation {
     compose(project("v2")).orFail();
     composeRun(project("v2"), "s_nothing v1").assertFails("no service nothing");
     composeRun(project("v2"), "db v1").assertFails("STACK_SERVICE");
+  }
+
+  @Test
+  void composeActivatesTheProfileOfTheService() {
+    ResolvedProject active = new ResolvedProject("web: {}", "{}");
+    ResolvedProject all =
+        new ResolvedProject("{web: {}, tool: {profiles: [tools], environment: {A: b}}}", "{}");
+    DockerClient docker =
+        new DockerClient() {
+          @Override
+          public Map<String, String> environment() {
+            return all.environment();
+          }
+
+          @Override
+          public Output capture(List<String> line, @Nullable String input) {
+            boolean activated = line.contains("tool") || line.contains("--profile=tools");
+            return (activated ? all : active).capture(line, input);
+          }
+        };
+
+    run("service run --compose s_tool run=9s", docker).orFail();
+
+    assertEquals(List.of("A=b"), container(oneOffs().getFirst()).env());
   }
 
   @Test

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChangedNetworksTest {
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final String DEPLOY = "meshctl stack deploy -d --resolve-image never edited -c ";
   private static final String IPV6 = "driver_opts: {com.docker.network.enable_ipv6: 'true'}";
 
@@ -31,10 +32,12 @@ class ChangedNetworksTest {
   void deployWarnsOfEachProtectionThatTheNetworkLacks() {
     assertEquals("", warnings("", ""));
     assumeTrue(project.run("n1", "docker stack config -c stack.yml").ok(), "needs Docker 23");
-    assertEquals("", warnings("labels: [io.meshd.default-policy=allow]", ""));
+    if (LONG) {
+      assertEquals("", warnings("labels: [io.meshd.default-policy=allow]", ""));
 
-    String mistyped = warnings("labels: [meshd.default-policy=deny]", "");
-    assertTrue(mistyped.contains("label meshd.default-policy has no effect"), mistyped);
+      String mistyped = warnings("labels: [meshd.default-policy=deny]", "");
+      assertTrue(mistyped.contains("label meshd.default-policy has no effect"), mistyped);
+    }
 
     String deny = "labels: [io.meshd.default-policy=deny]";
     String fix = "meshctl network update --default-policy deny edited_front";
@@ -55,10 +58,12 @@ class ChangedNetworksTest {
     // The comparison must not use up a file that can be read only once.
     project.sh("bash -c '" + DEPLOY + "<(cat stack.yml)'");
 
-    assertEquals("", warnings("name: edited-new, " + IPV6, ""));
-    assertEquals("", warnings("name: edited-new, " + IPV6, ""));
-    String removed = warnings("name: edited-new", "");
-    assertTrue(removed.contains("keeps settings that the file lacks (IPv6)"), removed);
+    if (LONG) {
+      assertEquals("", warnings("name: edited-new, " + IPV6, ""));
+      assertEquals("", warnings("name: edited-new, " + IPV6, ""));
+      String removed = warnings("name: edited-new", "");
+      assertTrue(removed.contains("keeps settings that the file lacks (IPv6)"), removed);
+    }
   }
 
   private String warnings(String front, String back) {

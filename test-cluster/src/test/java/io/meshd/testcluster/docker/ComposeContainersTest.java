@@ -257,6 +257,7 @@ class ComposeContainersTest {
 
   @Test
   @Order(10)
+  @LongTier
   void crashLoopIsReportedAndItsStackCanBeRemoved() {
     project.write(
         "loop.yaml", "services: {app: {image: busybox, restart: always, command: 'false'}}");

@@ -130,6 +130,7 @@ class ComposeImagesTest {
   }
 
   @Test
+  @LongTier
   void onePullPolicyUpgradesAllServicesOfAnImageAndAFailedLookupNone() {
     ProjectDirectory project =
         project(
@@ -145,6 +146,7 @@ class ComposeImagesTest {
   }
 
   @Test
+  @LongTier
   void upgradeThatHasFailedHalfwayIsResumedAndOutlastsTheStack() {
     String services =
         """
@@ -184,6 +186,7 @@ class ComposeImagesTest {
   }
 
   @Test
+  @LongTier
   void servicesFollowTheTagOfTheProjectsNodeAndNeverMoveIt() {
     ProjectDirectory project =
         project("moved", "{a: {image: IMAGE, scale: 0}, b: {image: IMAGE, scale: 0}}");

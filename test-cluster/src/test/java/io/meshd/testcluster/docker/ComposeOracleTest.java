@@ -45,7 +45,7 @@ class ComposeOracleTest {
   private static final String PROFILE = "--profile tools";
   private static final long SEED = Long.getLong("meshd.seed", 28584);
   private static final int STEPS =
-      Integer.getInteger("meshd.steps", LONG ? 2 * Step.values().length : 6);
+      Integer.getInteger("meshd.steps", LONG ? 2 * Step.values().length : 2);
 
   /** The rows of the table in docs/reference/COMPOSE.md. Those without facts shape the steps. */
   private enum Difference {
@@ -483,6 +483,7 @@ class ComposeOracleTest {
 
   @Test
   @Order(6)
+  @LongTier
   void stopAndStartWithAProfile() {
     List.of(Step.UP_WITH_PROFILE, Step.STOP, Step.START_ONE, Step.START).forEach(this::take);
   }

@@ -248,6 +248,7 @@ class ComposeProjectsTest {
 
   @Test
   @Order(5)
+  @LongTier
   void failedHealthCheckFailsTheDeployButStopsNothing() {
     project.write("sick.env", "CHECK=false");
     project.write(

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -150,6 +151,7 @@ class OneOffTaskTest {
 
   @Test
   @Order(6)
+  @LongTier
   void migrationRunsInTheNewImageBeforeTheDeploy() {
     String build = "docker commit -c 'ENV VERSION=%d' -c 'VOLUME /rows' seed shop-image";
     shop.write(

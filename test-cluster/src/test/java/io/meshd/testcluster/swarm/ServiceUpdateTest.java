@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
@@ -251,6 +252,7 @@ class ServiceUpdateTest {
 
   /** The daemon's {@code ServiceRollbackTest} checks the output of these commands. */
   @Test
+  @LongTier
   void serviceRespondsDuringPausedUpdateAndAfterRollback() {
     // A failed task that starts again would be asked too, and refuse. A busy machine's task takes a
     // while to fail, and until then the update must not go on to the second one.
