@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.security.KeyPair;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,7 +44,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CallersTest {
-  /** Whether non-members, who need a TLS handshake for each request, try all routes on n2 too. */
+  /**
+   * Whether non-members, who need a TLS handshake for each request, try all routes on n2 too, and
+   * whether {@link #checkSample} tries all routes.
+   */
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
 
   private static final Pattern LOGGED_ROUTE = Pattern.compile("adding route (.+)");
@@ -200,14 +204,17 @@ class CallersTest {
   }
 
   private void tryUnixSockets() {
-    for (String socket : List.of(SOCKET, MOUNTED_SOCKET, PLUGIN_SOCKET)) {
+    for (String socket : List.of(SOCKET, PLUGIN_SOCKET)) {
       String server = socket.equals(PLUGIN_SOCKET) ? "plugin" : "api";
       check("root", server, RouteClient.ofSocket("n1", socket, ROOT));
       check("group", server, RouteClient.ofSocket("n1", socket, MESHD_GROUP));
       check("other user", server, RouteClient.ofSocket("n1", socket, ENGINE_GROUP));
     }
+    checkSample("root", "api", RouteClient.ofSocket("n1", MOUNTED_SOCKET, ROOT));
+    checkSample("group", "api", RouteClient.ofSocket("n1", MOUNTED_SOCKET, MESHD_GROUP));
+    check("other user", "api", RouteClient.ofSocket("n1", MOUNTED_SOCKET, ENGINE_GROUP));
     check("task", "api", RouteClient.ofSocket("n1", TASK_SOCKET, ROOT));
-    check("task", "api", RouteClient.ofSocket("n1", TASK_SOCKET, ENGINE_GROUP));
+    checkSample("task", "api", RouteClient.ofSocket("n1", TASK_SOCKET, ENGINE_GROUP));
     check("other user", "api", RouteClient.ofSocket("n1", TASK_SOCKET, MESHD_GROUP));
   }
 
@@ -237,7 +244,7 @@ class CallersTest {
     for (String node : List.of("n2", "n1")) {
       check("stranger", "api", control(node, NO_CERTIFICATE));
       check("removed node", "api", control(node, removed.options));
-      check("worker", "api", control(node, demoted.options));
+      checkSample("worker", "api", control(node, demoted.options));
       check("worker", "api", control(node, worker.options));
       check("manager", "api", control(node, manager.options));
     }
@@ -279,16 +286,35 @@ class CallersTest {
   }
 
   /**
+   * For a further client of a caller that tries all routes elsewhere. The short form tries one
+   * route for each method and list of callers, and those that leave.
+   */
+  private void checkSample(String caller, String server, RouteClient client) {
+    Set<String> kinds = new HashSet<>();
+    List<RouteRow> sample = new ArrayList<>();
+    for (RouteRow row : rows) {
+      if (LONG || row.leaves() || kinds.add(row.server() + row.method() + row.callers())) {
+        sample.add(row);
+      }
+    }
+    check(caller, server, client, sample);
+  }
+
+  private void check(String caller, String server, RouteClient client) {
+    check(caller, server, client, rows);
+  }
+
+  /**
    * Compares the responses with the rows. A listener without TLS is also asked for the routes of
    * the others; an API socket would pass those to the Engine.
    */
-  private void check(String caller, String server, RouteClient client) {
+  private void check(String caller, String server, RouteClient client, List<RouteRow> chosen) {
     tried.add(server + " " + caller);
     boolean plain = client.url().startsWith("http://" + Cluster.address("n1"));
     boolean workersPort = client.url().contains(Cluster.address("n2"));
     boolean member = caller.equals("worker") || caller.equals("manager");
     List<RouteRow> asked =
-        rows.stream()
+        chosen.stream()
             .filter(row -> plain || row.server().equals(server))
             .filter(row -> LONG || !workersPort || member || row.route().contains("/local/"))
             .map(row -> row.withEndpoint(endpoints.getOrDefault(client.node(), "x")))

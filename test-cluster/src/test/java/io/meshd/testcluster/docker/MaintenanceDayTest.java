@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharedCluster;
@@ -142,6 +143,7 @@ class MaintenanceDayTest {
 
   @Test
   @Order(4)
+  @LongTier
   void recoversFromRestartOfDockerd() {
     cluster.script("stop", "--docker", "n2").orFail();
     cluster.script("start", "--docker", "n2").orFail();

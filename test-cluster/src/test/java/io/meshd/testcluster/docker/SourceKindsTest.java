@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.managers.ReleasedCluster;
 import java.io.IOException;
@@ -119,6 +120,7 @@ class SourceKindsTest {
 
   @Test
   @Order(3)
+  @LongTier
   void updateKeepsATaskWithTheVolumeOfALocalPlugin() {
     cluster.sh("n2", "touch /var/lib/disk/old-local/one");
     String before = container("n2", "old");
@@ -130,6 +132,7 @@ class SourceKindsTest {
 
   @Test
   @Order(4)
+  @LongTier
   void movedLabelLetsATaskWaitUntilAPersonAcceptsTheOtherNodesData() {
     cluster.sh("n1", "mkdir /var/lib/files");
     meshctl("node update --label-add db=yes n1");

@@ -3,8 +3,10 @@ package io.meshd.testcluster.docker;
 import static io.meshd.testcluster.docker.ProjectDirectory.assertSays;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class VanishedDataTest {
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final String RECORD = "/var/lib/meshd/containers/used-sources";
 
   private final Cluster cluster = Cluster.up(VanishedDataTest.class, "--docker", "--nodes", "2");
@@ -130,6 +133,7 @@ final class VanishedDataTest {
   }
 
   @Test
+  @LongTier
   void taskThatMountsTheDiskItselfStartsWithoutIt() {
     cluster.sh("n2", "cd /var/lib; mkdir pool pool.disk; mount --bind pool.disk pool");
     createWith("media", "type=bind,src=/var/lib/pool", "sleep 100000");
@@ -208,6 +212,7 @@ final class VanishedDataTest {
           file  | type=bind,src=/var/lib/file/app.db,bind-create-src | rm file/app.db | the file /var/lib/file/app.db
           """)
   void updateStopsNoTaskForAVanishedSource(String name, String mount, String loss, String reason) {
+    assumeTrue(LONG || name.equals("bound"), "needs -Dmeshd.long=true");
     cluster.sh(
         "n2",
         "cd /var/lib; mkdir -p %1$s/db %1$s.disk/db; mount --bind %1$s.disk %1$s; touch %1$s/app.db"
@@ -235,6 +240,7 @@ final class VanishedDataTest {
   }
 
   @Test
+  @LongTier
   void corruptRecordLetsNoSlotStartEmpty() {
     create("ledger", "entries");
     cluster.sh("n1", "meshctl service scale ledger=0");
@@ -299,7 +305,8 @@ final class VanishedDataTest {
         "n1", "meshctl service update -q --replicas 0 --mount-add src=pages,dst=/data,ro reader");
 
     // The volume exists at the first move, and is missing at the second.
-    for (String start : List.of("true", "meshctl service scale reader=1")) {
+    List<String> starts = List.of("true", "meshctl service scale reader=1");
+    for (String start : LONG ? starts : starts.subList(0, 1)) {
       cluster.sh(
           "n1",
           "meshctl service move -q --no-copy reader n2 && %s && meshctl service scale reader=0"
