@@ -125,6 +125,7 @@ class UpgradeTest {
   }
 
   @Test
+  @LongTier // HeldSlotsTest, IngressSourceTest and SourceWarningTest have the logic
   void volumeWaitOfEighthReleaseLosesItsLimitAndItsPortsChangeAtAnUpdate() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.8", 1, 1, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
@@ -143,6 +144,7 @@ class UpgradeTest {
   }
 
   @Test
+  @LongTier // VersionFloorTest, NodeFindingsTest and JoinHandlerTest have the logic
   void nodeBelowTheVersionFloorKeepsItsTaskAndCannotJoinAgain() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.8", 1, 1, false)) {
       Cluster cluster = nodes.cluster();
