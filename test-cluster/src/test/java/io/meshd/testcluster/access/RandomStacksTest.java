@@ -47,7 +47,7 @@ class RandomStacksTest {
   private static final long SHORT_SEED = 22_559;
 
   private static final int RULE_CHANGES = LONG ? 2 : 1;
-  private static final int MAX_TRACES = LONG ? Integer.MAX_VALUE : 150;
+  private static final int MAX_TRACES = LONG ? Integer.MAX_VALUE : 60;
 
   private final Cluster cluster =
       LONG

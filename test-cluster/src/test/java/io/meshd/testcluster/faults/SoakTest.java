@@ -55,7 +55,9 @@ class SoakTest {
             "--flags",
             SoakRound.FLAGS)) {
       SoakRound round = new SoakRound(cluster);
-      round.changeLeader();
+      if (LONG) {
+        round.changeLeader(); // warms up what the second half uses
+      }
       repeat(round::work);
       Map<String, Long> underOneLeader = leaks(cluster, round::work);
       Runnable withElection =

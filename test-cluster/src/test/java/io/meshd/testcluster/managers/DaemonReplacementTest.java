@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Daemons are replaced, as by an upgrade, and killed, while clients have connections open on the
@@ -170,8 +170,13 @@ class DaemonReplacementTest {
     assertNoneBroke(reports);
   }
 
+  /** n3 has the task and {@code flow-cache: kernel}, like the node of PackageTest. */
+  static List<String> killedNodes() {
+    return LONG ? List.of("n2", "n3") : List.of("n2");
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"n2", "n3"})
+  @MethodSource("killedNodes")
   void idlePublishedConnectionsOutlastKill(String node) throws Exception {
     await().until(() -> cluster.heldConnections(node) == 0);
     List<Process> clients = new ArrayList<>();

@@ -30,8 +30,10 @@ class FailureMatrixTest {
   private static final String SELECTED =
       System.getProperty("meshd.matrix.cells", Boolean.getBoolean("meshd.long") ? ".*" : "");
   private static final String RESULTS = System.getProperty("meshd.matrix.results", "");
-  private static final String FIRST_TIER =
-      "disk-hung/worker|stalled/worker|source-ports-0-lost/worker";
+  private static final String FIRST_TIER = "disk-hung/worker|stalled/worker";
+
+  /** How long a fault lasts in the short form: until gossip declares a node dead. */
+  private static final int SHORT_SECONDS = 6;
 
   private @Nullable MatrixCluster cluster;
   private int clusters;
@@ -68,7 +70,7 @@ class FailureMatrixTest {
     if (floating != null) {
       new FloatingRun(nodes, cell, floating, report).run();
     } else {
-      int seconds = SELECTED.isEmpty() ? cell.row().shortSeconds : cell.row().seconds;
+      int seconds = SELECTED.isEmpty() ? SHORT_SECONDS : cell.row().seconds;
       new CellRun(nodes, cell, report).run(seconds);
     }
   }

@@ -205,7 +205,6 @@ final class FailureTable {
                         PAST_DOWN,
                         WORKER,
                         EBPF_WORKER)
-                    .shortForm(15)
                     .doctor(new Diagnosis("vxlan: .*UDP source ports", "vxlan", "MTU|fix: allow"))
                     .except(finding))
         .toList();

@@ -56,9 +56,6 @@ final class Row {
   /** Whether the fault is on the link to the leader, whose two ends then are both involved. */
   boolean linkToLeader;
 
-  /** How long the fault lasts in the short form: by default until gossip declares a node dead. */
-  int shortSeconds = 6;
-
   boolean getsNewRules;
   FloatingRun.@Nullable Outcome floating;
 
@@ -85,11 +82,6 @@ final class Row {
 
   Row needs(MatrixCluster.Equipment needed) {
     equipment = needed;
-    return this;
-  }
-
-  Row shortForm(int lasts) {
-    shortSeconds = lasts;
     return this;
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestInstance;
 /** A cluster of two managers that have only IPv6 addresses on the underlay. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public class Ipv6NodesTest {
-  private static final long BYTES = 50_000_000;
+  private static final long BYTES = Boolean.getBoolean("meshd.long") ? 50_000_000 : 5_000_000;
 
   private static final List<String> NODES = List.of("n1", "n2");
 
