@@ -11,6 +11,8 @@ import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -383,10 +385,14 @@ class LocalVolumesTest extends MeshctlOnSimulation {
 
   @Test
   void memoryOfRemovedVolumesIsBoundedAndKeepsTheNewest() {
+    // Both forms have 260 volumes, but the simulation's work grows with the square of the tasks.
+    int replicas = Boolean.getBoolean("meshd.long") ? 260 : 26;
+    String mounts =
+        IntStream.range(0, 260 / replicas)
+            .mapToObj("--mount src=r%1$d-{{.Task.Slot}},dst=/d%1$d"::formatted)
+            .collect(Collectors.joining(" "));
     givenService(
-        "db",
-        "--replicas 260 --constraint node.hostname==host2 --mount src=r{{.Task.Slot}},dst=/d",
-        "");
+        "db", "--replicas %d --constraint node.hostname==host2 %s".formatted(replicas, mounts), "");
     meshctl("service rm db");
     givenService(
         "db", "--mount type=bind,src=/newest,dst=/d --constraint node.hostname==host2", "");

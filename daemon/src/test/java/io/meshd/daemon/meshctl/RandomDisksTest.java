@@ -29,10 +29,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Gives each simulated node a disk, and lets the {@link DataOracle} check among random commands and
  * failures that no slot starts without its data. Services without such data must fail over
  * immediately, and in the end the advised commands must get everything running. The nodes begin as
- * 0.9, and are upgraded at random steps. {@code -Dmeshd.long=true} runs many more sequences.
+ * 0.9, and are upgraded at random steps. {@code -Dmeshd.long=true} runs more and longer sequences.
  */
 class RandomDisksTest extends RandomNodes {
-  private static final int STEPS = 80;
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
+  private static final int STEPS = LONG ? 80 : 40;
+  private static final int UPGRADED_BEFORE = 20;
   private static final String UPDATE = "service update -d --no-resolve-image ";
   private static final Pattern REMOVAL = Pattern.compile("meshctl volume rm --node (\\S+) ([^`]+)");
   private static final Pattern NO_COPY =
@@ -51,13 +53,13 @@ class RandomDisksTest extends RandomNodes {
   private List<DiskKind> kinds = List.of();
 
   static IntStream sequences() {
-    return IntStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 200 : 7);
+    return IntStream.rangeClosed(1, LONG ? 200 : 7);
   }
 
   @ParameterizedTest
   @MethodSource("sequences")
   void noTaskStartsWithoutItsDataUnlessAPersonHasChosenThat(int sequence) throws IOException {
-    begin(sequence, STEPS / 4);
+    begin(sequence, UPGRADED_BEFORE);
     simulation.scripts = this::script;
     mustSucceed("swarm update --task-history-limit " + (1 + random.nextInt(3)));
     kinds = DiskKind.ofSequence(sequence);

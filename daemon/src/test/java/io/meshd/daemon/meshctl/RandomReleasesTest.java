@@ -62,7 +62,7 @@ class RandomReleasesTest extends ComposeOnSimulation {
     Long one = Long.getLong("meshd.sequence");
     return one != null
         ? LongStream.of(one)
-        : LongStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 40 : 4);
+        : LongStream.rangeClosed(1, Boolean.getBoolean("meshd.long") ? 40 : 2);
   }
 
   @ParameterizedTest

@@ -39,7 +39,7 @@ class RandomWaitsTest {
     return seed != null
         ? LongStream.of(seed)
         : LongStream.rangeClosed(
-            1, Long.getLong("meshd.seeds", Boolean.getBoolean("meshd.long") ? 500 : 12));
+            1, Long.getLong("meshd.seeds", Boolean.getBoolean("meshd.long") ? 500 : 5));
   }
 
   @ParameterizedTest

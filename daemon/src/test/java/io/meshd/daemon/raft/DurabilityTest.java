@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @Tag("root") // needs strace
 final class DurabilityTest {
-  private static final int KILLS = Boolean.getBoolean("meshd.long") ? 10 : 3;
+  private static final int KILLS = Boolean.getBoolean("meshd.long") ? 10 : 2;
 
   /** Makes strace stop the process at these system calls only. */
   private static final List<String> STRACE =

@@ -27,17 +27,23 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Applies long random sequences of commands and checks that the state stays consistent. */
 @Tag("slow")
 class RandomHistoryTest {
-  private static final int COMMANDS = Boolean.getBoolean("meshd.long") ? 10_000 : 1000;
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
+  private static final int COMMANDS = LONG ? 10_000 : 1000;
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, LONG ? 3 : 1);
+  }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @MethodSource("seeds")
   void randomCommandsKeepStateConsistentOnAllManagers(long seed) {
     RandomCommands commands = new RandomCommands(seed);
     StateMachine leader = new StateMachine();
