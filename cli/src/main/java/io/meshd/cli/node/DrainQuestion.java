@@ -1,5 +1,4 @@
 package io.meshd.cli.node;
-import io.meshd.api.settings.ComposeLabels;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
@@ -7,6 +6,7 @@ import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.grammar.FilterSpec;
 import java.io.IOException;
@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Names the slots and Compose services that will wait for a drained node, and the services whose data stays behind, and
- * lets an operator change their mind.
+ * Names the slots and Compose services that will wait for a drained node, and the services whose
+ * data stays behind, and lets an operator change their mind.
  */
 record DrainQuestion(Session session) {
   /** A script may have a terminal too, as with {@code ssh -t}. */
@@ -32,12 +32,14 @@ record DrainQuestion(Session session) {
       if (service.jobStatus() != null) {
         continue;
       }
-      if (isTied(service, node) && (volumes == null || volumes.heldSlots().isEmpty()) && !wantedTasks(service).isEmpty()) {
-          lines.add(
-              "%s will stop and wait for %s, which is the node of its Compose project"
-                  .formatted(service.spec().name(), hostname));
-          continue;
-        }
+      if (isTied(service, node)
+          && (volumes == null || volumes.heldSlots().isEmpty())
+          && !wantedTasks(service).isEmpty()) {
+        lines.add(
+            "%s will stop and wait for %s, which is the node of its Compose project"
+                .formatted(service.spec().name(), hostname));
+        continue;
+      }
       if (volumes == null) {
         continue;
       }
@@ -58,7 +60,9 @@ record DrainQuestion(Session session) {
                       name,
                       hostname,
                       volumes.text(slot),
-                      volumes.movable() && ComposeLabels.node(service.spec()) == null && volumes.names().stream().noneMatch(one -> one.startsWith("/"))
+                      volumes.movable()
+                              && ComposeLabels.node(service.spec()) == null
+                              && volumes.names().stream().noneMatch(one -> one.startsWith("/"))
                           ? "; to run it elsewhere, use `meshctl service move " + name + " NODE`"
                           : ""));
         }

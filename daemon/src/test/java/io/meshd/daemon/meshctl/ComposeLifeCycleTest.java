@@ -108,7 +108,9 @@ class ComposeLifeCycleTest extends ComposeOnSimulation {
   void drainWarnsThatTiedServicesWithoutDataWillWait() {
     compose("web: {}").orFail();
 
-    assertEquals("WARNING: s_web will stop and wait for host1, which is the node of its Compose project", run("node drain --dry-run host1").err().lines().findFirst().orElse(""));
+    assertEquals(
+        "WARNING: s_web will stop and wait for host1, which is the node of its Compose project",
+        run("node drain --dry-run host1").err().lines().findFirst().orElse(""));
     assertEquals("", run("node drain --dry-run host2").err());
   }
 

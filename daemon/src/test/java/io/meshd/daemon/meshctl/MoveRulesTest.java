@@ -326,7 +326,8 @@ class MoveRulesTest extends MeshctlOnSimulation {
     meshctl("service move db host3");
     meshctl(update);
     pass(60);
-    assertTrue(meshctl("service ps -f desired-state=running --format {{.Image}} db").contains("new"));
+    assertTrue(
+        meshctl("service ps -f desired-state=running --format {{.Image}} db").contains("new"));
     assertEquals("0/0/1", spread("db"));
   }
 

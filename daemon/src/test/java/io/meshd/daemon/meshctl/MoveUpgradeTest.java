@@ -36,7 +36,9 @@ class MoveUpgradeTest extends MeshctlOnSimulation {
   private static boolean asksForMissingVolume(NodeRecord node, String path) {
     byte[] ask = Base64.getUrlDecoder().decode(path.substring(path.indexOf('=') + 1));
     String query = new String(ask, StandardCharsets.UTF_8);
-    return !node.id().equals("n2") && query.contains("pg16") && query.contains("\"mustExist\":true");
+    return !node.id().equals("n2")
+        && query.contains("pg16")
+        && query.contains("\"mustExist\":true");
   }
 
   private void givenDatabaseOnHost2() {

@@ -109,7 +109,8 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
   /** The node with the slot's data, if both nodes can copy. */
   NodeRecord source() {
     if (ComposeLabels.node(slot.service().spec()) != null) {
-      throw refusal("it belongs to a Compose project, whose volumes move only with the whole project (see docs/reference/VOLUMES.md)");
+      throw refusal(
+          "it belongs to a Compose project, whose volumes move only with the whole project (see docs/reference/VOLUMES.md)");
     }
     // An older log format cannot record which sources a copy leaves behind.
     if (CommandFormat.agreed(slot.state()) < CommandFormat.STORED_HOLDS) {
