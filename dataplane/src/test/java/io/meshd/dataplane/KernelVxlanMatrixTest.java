@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KernelVxlanMatrixTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final long SEED = Long.getLong("meshd.seed", System.nanoTime());
-  private static final int FEW = 2;
+  private static final int FEW = 5;
   private static final int TCP_BYTES = LONG ? 256 * 1024 : 1024 * 1024;
   private static final List<String> OFFLOADS = List.of("rx", "tx", "tso", "gso", "gro");
   private static final int SUBSETS = 1 << 5;
