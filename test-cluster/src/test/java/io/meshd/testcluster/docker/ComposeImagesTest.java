@@ -108,8 +108,11 @@ class ComposeImagesTest {
     ProjectDirectory project = project("pulled", "{app: {image: IMAGE, scale: 0}}");
     release(project, 1);
     project.deploy("n1", "--dry-run " + LOGIN).orFail();
-    assertSays(project.deploy("n1", "--timeout 1ns " + LOGIN), 1, "was not pulled within 1ns");
-    assertEquals("", project.sh("meshctl service ls -qf name=pulled"));
+    // The pull that times out has its own image, because the Engine may still complete it.
+    ProjectDirectory late = project("timedout", "{app: {image: IMAGE, scale: 0}}");
+    release(late, 1);
+    assertSays(late.deploy("n1", "--timeout 1ns " + LOGIN), 1, "was not pulled within 1ns");
+    assertEquals("", late.sh("meshctl service ls -qf name=timedout"));
 
     release(project, 2);
     assertSays(
