@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Three managers and a worker go through equal rounds of all that repeats in a year ({@link
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * it keeps. The short form is that half with periods of one round. Caches still fill then, so it
  * finds only what grows with each connection or request.
  */
+@Isolated("its five nodes and their heap dumps starve other clusters")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class SoakTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
