@@ -248,18 +248,26 @@ class PackageTest {
     assertNotEquals(meshd, mainPid());
   }
 
+  /**
+   * The sockets wait 10 s for the next daemon, so its start gets more CPU time than the daemons of
+   * other tests. See {@code StartPriority}.
+   */
   @Test
   @Order(5)
   void publishedConnectionSurvivesCrash() {
     String response =
         run(
             """
-            timeout 120 bash -ec 'exec 3<>/dev/tcp/192.0.2.10/8080
+            timeout 120 setsid --wait bash -ec 'exec 3<>/dev/tcp/192.0.2.10/8080
+              main() { systemctl show meshd --value -p MainPID; }
+              favour() { { echo -15 >/proc/$1/autogroup; } 2>/dev/null || true; }
+              favour self
               until [ -e /run/meshd/connections/sockets.json ]; do sleep 0.1; done
-              old=$(systemctl show meshd --value -p MainPID)
+              old=$(main)
               kill -KILL $old
               while [ -e /proc/$old ]; do sleep 0.1; done
               printf "GET / HTTP/1.0\\r\\n\\r\\n" >&3
+              until read -t 0 <&3; do favour 1; favour $(main); sleep 0.1; done
               cat <&3
               systemctl start meshd'
             """);
