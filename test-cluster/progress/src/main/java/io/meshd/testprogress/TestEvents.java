@@ -25,7 +25,7 @@ import org.junit.platform.launcher.TestIdentifier;
  * </pre>
  */
 public final class TestEvents implements TestExecutionListener {
-  private static final int LONGEST_LINE = 300;
+  private static final int LONGEST_LINE = 1000;
 
   private final @Nullable String file = System.getenv("MESHD_TEST_EVENTS");
 
