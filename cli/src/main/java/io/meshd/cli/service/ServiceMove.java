@@ -33,8 +33,7 @@ import picocli.CommandLine.Option;
 
 @Command(description = "Move a replica to another node, with its volumes")
 public final class ServiceMove extends CliCommand {
-  /** The log format of the managers whose copies keep all files and their attributes. */
-  private static final int FORMAT = 18;
+  
 
   @Option(
       names = "--all",
@@ -95,7 +94,7 @@ public final class ServiceMove extends CliCommand {
 
   /** A leader of 0.9 would report a copy as checked that lacks files or extended attributes. */
   private void requireVersions() {
-    List<String> older = NodeVersions.older(api(), FORMAT, Set.of());
+    List<String> older = NodeVersions.older(api(), NodeVersions.COMPLETE_COPIES, Set.of());
     if (!older.isEmpty()) {
       throw new Failure(
           "service move needs this version on all managers to copy volumes: upgrade meshd on %s, or copy the data yourself and use --no-copy"

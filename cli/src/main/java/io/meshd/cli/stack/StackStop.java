@@ -25,8 +25,7 @@ import picocli.CommandLine.Command;
       "Each service stops before those that it depends on, and stays stopped until 'meshctl stack start' or a deploy. With SERVICE, only those stop. Jobs are left alone."
     })
 public final class StackStop extends CliCommand {
-  /** The log format of the managers and nodes that know {@link ComposeLabels#STOPPED}. */
-  private static final int FORMAT = 18;
+  
 
   @Override
   public Arguments rule() {
@@ -87,7 +86,7 @@ public final class StackStop extends CliCommand {
             .filter(task -> ComposeLabels.isPlain(task.spec()) && runsOrRestarts(task))
             .flatMap(task -> Stream.ofNullable(task.nodeId()))
             .collect(Collectors.toSet());
-    List<String> older = NodeVersions.older(api(), FORMAT, keeping);
+    List<String> older = NodeVersions.older(api(), NodeVersions.STOPPED_STACKS, keeping);
     if (!older.isEmpty()) {
       throw new Failure(
           "stack stop needs this version on all managers, and on the nodes of plain Compose services: upgrade meshd on %s. Until then, stop a plain service with `docker stop` on its node, which keeps its container. Scale other services to 0, and later back to their replica counts"

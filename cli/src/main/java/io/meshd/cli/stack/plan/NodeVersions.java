@@ -12,6 +12,12 @@ import java.util.Set;
 
 /** Tells which nodes are too old for a command. */
 public final class NodeVersions {
+  /** The log format of the managers whose copies keep all files and their attributes. */
+  public static final int COMPLETE_COPIES = 18;
+
+  /** The log format of the managers and nodes that know the label of a stopped stack. */
+  public static final int STOPPED_STACKS = 18;
+
   private NodeVersions() {}
 
   /** The hostnames of the managers, and of the nodes with these IDs, that lack a log format. */
