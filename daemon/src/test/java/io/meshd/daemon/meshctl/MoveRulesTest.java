@@ -1,4 +1,9 @@
 package io.meshd.daemon.meshctl;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Map;
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.api.Nodes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -48,17 +53,22 @@ class MoveRulesTest extends MeshctlOnSimulation {
   /** The responses of host3 to the check before a move. The last one stays. */
   private final Deque<String> readiness = new ConcurrentLinkedDeque<>(List.of("{'spareBytes':9}"));
 
+  private volatile Runnable duringChecks = () -> {};
+  private volatile Runnable duringCopy = () -> {};
+
   /** Only host2 has the volume. */
   @Override
   protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
     String response;
     if (path.contains("/volumes/receive?")) {
       users = usersAfterCopy;
+duringCopy.run();
       response = lastReport + "\n";
     } else if (path.contains("/volumes/check?")) {
       response = size;
       if (!node.id().equals("n2")) {
-        response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
+duringChecks.run();
+response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
       }
       response = response.replace('\'', '"');
     } else if (path.contains("/used-sources/check?")) {
@@ -108,6 +118,19 @@ class MoveRulesTest extends MeshctlOnSimulation {
     pass(60);
     assertTrue(machine.service("db").updatePaused());
     assertEquals("0/1/0", spread("db"));
+  }
+
+  private void removeLabels(String nodeId) {
+    NodeRecord node = Objects.requireNonNull(machine.state().nodes().get(nodeId));
+    Nodes.NodeSpec spec = new Nodes.NodeSpec(null, Map.of(), "worker", "active");
+    machine.done(new Command.UpdateNodeSpec(simulation.at(), nodeId, node.version(), spec));
+  }
+
+  private void addLabel(String service) {
+    ObjectNode spec = Json.MAPPER.valueToTree(machine.service(service).spec());
+    spec.withObject("/Labels").put("at-" + simulation.at(), "");
+    machine.done(
+        machine.update(service, Json.MAPPER.convertValue(spec, Services.ServiceSpec.class)));
   }
 
   private void givenReadiness(String... responses) {
@@ -267,6 +290,33 @@ class MoveRulesTest extends MeshctlOnSimulation {
 
     meshctl("service move --cancel db");
     assertEquals("0/1/0", spread("db"));
+  }
+
+  @Test
+  void targetThatNoLongerFitsAfterTheCopyCancelsTheMove() {
+    meshctl("node update --label-add db=yes host2");
+    meshctl("node update --label-add db=yes host3");
+    givenOnHost2("db", ROWS + " --constraint node.labels.db==yes");
+    duringCopy = () -> removeLabels("n3");
+
+    run("service move db host3").assertFails("does not meet the constraint", "stays on host2");
+
+    assertEquals("0/1/0", spread("db"));
+    assertTrue(discarded);
+  }
+
+  @Test
+  void changeDuringTheChecksStopsNothing() {
+    meshctl("node update --label-add db=yes host2");
+    meshctl("node update --label-add db=yes host3");
+    givenOnHost2("db", ROWS + " --constraint node.labels.db==yes");
+
+    duringChecks = () -> addLabel("db");
+    assertRefused("db host3", "has changed during the checks");
+    assertRefused("--no-copy db host3", "has changed during the checks");
+
+    duringChecks = () -> removeLabels("n3");
+    assertRefused("db host3", "does not meet the constraint");
   }
 
   @Test

@@ -40,8 +40,13 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
           && isUnfinished(task)
           && !task.isOnLostNode(state.nodes())) {
         throw refusal("a command of `meshctl service run` uses its data; wait until it has ended");
-      }
+            }
     }
+    requireFittingTarget(now);
+  }
+
+  /** Also checked after a copy, during which the target's labels and tasks may have changed. */
+  void requireFittingTarget(Instant now) {
     if (target.status() != NodeRecord.NodeState.READY) {
       throw refusal(target.hostname() + " is not ready; see `meshctl node ls`");
     }
@@ -58,7 +63,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
                 .formatted(constraint, moved.name()));
       }
     }
-    String obstacle = TargetFit.obstacle(state, moved, slot.number(), target, now);
+    String obstacle = TargetFit.obstacle(slot.state(), moved, slot.number(), target, now);
     if (obstacle != null) {
       throw refusal(
           "the scheduler rejects that node: %s; change the service or the node first"

@@ -1,4 +1,5 @@
 package io.meshd.daemon.rest.move;
+import java.time.Instant;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
@@ -67,10 +68,11 @@ record MoveEnding(ClusterAccess cluster) {
       try {
         last = copy(proposer, target, move, out);
         if (last.step() == Moves.Step.DONE) {
-          // Again, because a container may have started during the copy.
+          // Again, because a container may have started during the copy, or the target changed.
           MovedSlot now =
               MovedSlot.find(proposer.state(), slot.service().id() + "." + slot.number());
-          checkStopped(now, move, slot);
+          new MoveChecks(now, checkStopped(now, move, slot))
+              .requireFittingTarget(Instant.parse(cluster.now()));
           end(proposer, now, move, false);
           recordCopies(now, target, move);
         }

@@ -1,4 +1,6 @@
 package io.meshd.daemon.rest.move;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ClusterState;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Moves;
@@ -75,6 +77,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       new VolumeChecks(cluster, slot, target).requireCopyable(move);
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
       requireClient(exchange, checks);
+      requireUnchanged(proposer, checks);
       propose(proposer, slot, move);
     }
     List<String> notes =
@@ -90,6 +93,19 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     if (exchange.hasPeerClosed()) {
       throw checks.refusal("the client has disconnected");
     }
+  }
+
+  /** The nodes were asked about the spec from before the checks, which an update may have replaced. */
+  private void requireUnchanged(Proposer proposer, MoveChecks checks) {
+    MovedSlot before = checks.slot();
+    ClusterState state = proposer.state();
+    ServiceRecord service = state.services().get(before.service().id());
+    NodeRecord target = state.nodes().get(checks.target().id());
+    if (service == null || target == null || !service.spec().equals(before.service().spec())) {
+      throw checks.refusal("the service or the node has changed during the checks; try again");
+    }
+    new MoveChecks(new MovedSlot(state, service, before.number()), target)
+        .requireMovable(Instant.parse(cluster.now()));
   }
 
   /** Checks all slots that are to move before it moves any. */
@@ -117,6 +133,7 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       notes.add(sharing.describe(sharers, target, all));
     }
     requireClient(exchange, checks);
+    moving.forEach(one -> requireUnchanged(proposer, one));
     List<Moves.Move> others = new ArrayList<>();
     for (MoveChecks one : moving.subList(1, moving.size())) {
       others.add(one.slot().describe(accept(proposer, one), null));
