@@ -33,7 +33,6 @@ import picocli.CommandLine.Option;
 
 @Command(description = "Move a replica to another node, with its volumes")
 public final class ServiceMove extends CliCommand {
-  
 
   @Option(
       names = "--all",
@@ -84,22 +83,32 @@ public final class ServiceMove extends CliCommand {
     } else {
       if (all) {
         confirmOthers();
-      } else if (!noCopy) {
-        requireVersions();
+      } else {
+        checkVersions();
       }
       move(progress);
     }
     return 0;
   }
 
-  /** A leader of 0.9 would report a copy as checked that lacks files or extended attributes. */
-  private void requireVersions() {
-    List<String> older = NodeVersions.older(api(), NodeVersions.COMPLETE_COPIES, Set.of());
-    if (!older.isEmpty()) {
-      throw new Failure(
-          "service move needs this version on all managers to copy volumes: upgrade meshd on %s, or copy the data yourself and use --no-copy"
-              .formatted(String.join(", ", older)));
+  /**
+   * A leader of 0.9 would report a copy as checked that lacks files or extended attributes. Without
+   * a copy, it takes other slots along.
+   */
+  private void checkVersions() {
+    String older =
+        String.join(", ", NodeVersions.older(api(), NodeVersions.COMPLETE_COPIES, Set.of()));
+    if (older.isEmpty()) {
+      return;
     }
+    if (!noCopy) {
+      throw new Failure(
+          "service move needs this version on all managers to copy volumes: upgrade meshd on %s, or scale the service to 0, copy its data yourself, and use --no-copy"
+              .formatted(older));
+    }
+    confirm(
+        "WARNING: until meshd on %s is upgraded, services that have no running task and share a volume with %s may move too, and then start with whatever %s has"
+            .formatted(older, argument(0), argument(1)));
   }
 
   /** Slots can share sources in a chain, so a user may not expect all that {@code --all} takes. */
@@ -108,9 +117,12 @@ public final class ServiceMove extends CliCommand {
     if (others.length == 0) {
       return;
     }
-    String warning =
+    confirm(
         "WARNING: these slots share a source with %s or with each other, and will also start with whatever %s has: %s"
-            .formatted(argument(0), argument(1), PlainText.line(String.join(", ", others)));
+            .formatted(argument(0), argument(1), PlainText.line(String.join(", ", others))));
+  }
+
+  private void confirm(String warning) {
     if (!session().terminal() || !Terminals.isTerminal(0)) {
       session().err().println(warning);
     } else if (!isConfirmed(warning)) {
@@ -239,7 +251,9 @@ public final class ServiceMove extends CliCommand {
       warn(ended);
       outcome = cancelled(ended);
       if (!detach) {
-        new SlotWatch(session(), ended, progress).awaitTask(ended.fromId(), quiet);
+        try (SignalHandler _ = SignalHandler.failing(session().err(), error + "\n" + outcome)) {
+          new SlotWatch(session(), ended, progress).awaitReturn();
+        }
       }
     } catch (Failure e) {
       outcome = e.text() + "\n" + outcome;

@@ -83,12 +83,24 @@ final class SlotWatch {
     }
   }
 
+  /** Waits for the task on the source after a failed move. The caller handles Ctrl-C. */
+  void awaitReturn() {
+    var _ =
+        poll.until(
+            Duration.ZERO, () -> read(move.fromId()), now -> isJob(now) || isStable(now, true));
+  }
+
+  private static boolean isJob(Reading now) {
+    Services.ServiceMode mode = now.service.spec().mode();
+    return mode != null && mode.replicatedJob() != null;
+  }
+
   private boolean isStable(Reading now, boolean quiet) {
     if (ComposeLabels.isStopped(now.service.spec())) {
       return true;
     }
     Services.ServiceMode mode = now.service.spec().mode();
-    if (mode != null && mode.replicatedJob() != null) {
+    if (isJob(now)) {
       return now.tasks.stream().allMatch(task -> task.status().hasEnded())
           || Convergence.await(session, move.serviceId(), quiet) == 0;
     }

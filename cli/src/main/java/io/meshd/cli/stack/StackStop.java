@@ -25,7 +25,6 @@ import picocli.CommandLine.Command;
       "Each service stops before those that it depends on, and stays stopped until 'meshctl stack start' or a deploy. With SERVICE, only those stop. Jobs are left alone."
     })
 public final class StackStop extends CliCommand {
-  
 
   @Override
   public Arguments rule() {
