@@ -1,14 +1,13 @@
 package io.meshd.daemon.meshctl;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.Map;
-import io.meshd.api.Json;
-import io.meshd.api.Services;
-import io.meshd.api.Nodes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
+import io.meshd.api.Nodes;
+import io.meshd.api.Services;
 import io.meshd.api.VersionFloor;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
@@ -26,6 +25,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import org.junit.jupiter.api.Test;
@@ -62,13 +62,13 @@ class MoveRulesTest extends MeshctlOnSimulation {
     String response;
     if (path.contains("/volumes/receive?")) {
       users = usersAfterCopy;
-duringCopy.run();
+      duringCopy.run();
       response = lastReport + "\n";
     } else if (path.contains("/volumes/check?")) {
       response = size;
       if (!node.id().equals("n2")) {
-duringChecks.run();
-response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
+        duringChecks.run();
+        response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst();
       }
       response = response.replace('\'', '"');
     } else if (path.contains("/used-sources/check?")) {
@@ -303,6 +303,33 @@ response = readiness.size() > 1 ? readiness.removeFirst() : readiness.getFirst()
 
     assertEquals("0/1/0", spread("db"));
     assertTrue(discarded);
+  }
+
+  @Test
+  void checkedCopyIsKeptIfTheSourceCannotRunTheSlotEither() {
+    meshctl("node update --label-add db=yes host2");
+    meshctl("node update --label-add db=yes host3");
+    givenOnHost2("db", ROWS + " --constraint node.labels.db==yes");
+    meshctl("node update --availability drain host2");
+    pass(30);
+    duringCopy = () -> removeLabels("n3");
+
+    run("service move db host3").assertFails("db.1 is on host3 now");
+
+    assertFalse(discarded);
+    meshctl("node update --label-add db=yes host3");
+    pass(60);
+    assertEquals("0/0/1", spread("db"));
+  }
+
+  @Test
+  void refusesATargetThatExcludesAJobWhichWouldComeAlong() {
+    meshctl("node update --label-add backup=yes host2");
+    givenOnHost2("db", ROWS);
+    givenService(
+        "backup", "--mode replicated-job --constraint node.labels.backup==yes " + ROWS, "run=1s");
+
+    assertRefused("db host3", "cannot move backup.", "node.labels.backup==yes");
   }
 
   @Test

@@ -40,7 +40,7 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
           && isUnfinished(task)
           && !task.isOnLostNode(state.nodes())) {
         throw refusal("a command of `meshctl service run` uses its data; wait until it has ended");
-            }
+      }
     }
     requireFittingTarget(now);
   }
@@ -55,6 +55,17 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
           "%1$s is %2$s; first run `meshctl node update --availability active %1$s`"
               .formatted(target.hostname(), target.drained() ? "drained" : "paused"));
     }
+    requireConstraints();
+    String obstacle = TargetFit.obstacle(slot.state(), afterMove(), slot.number(), target, now);
+    if (obstacle != null) {
+      throw refusal(
+          "the scheduler rejects that node: %s; change the service or the node first"
+              .formatted(obstacle));
+    }
+  }
+
+  /** Also for a slot that only comes along, whose next task would otherwise wait forever. */
+  void requireConstraints() {
     ServiceRecord moved = afterMove();
     for (String constraint : Constraint.of(moved.spec().taskTemplate())) {
       if (!Constraint.allMatch(List.of(constraint), target)) {
@@ -62,12 +73,6 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
             "that node does not meet the constraint `%1$s`; either change the node so that it does, or run `meshctl service update --constraint-rm '%1$s' %2$s`, repeat the move, and then add a constraint that fits"
                 .formatted(constraint, moved.name()));
       }
-    }
-    String obstacle = TargetFit.obstacle(slot.state(), moved, slot.number(), target, now);
-    if (obstacle != null) {
-      throw refusal(
-          "the scheduler rejects that node: %s; change the service or the node first"
-              .formatted(obstacle));
     }
   }
 

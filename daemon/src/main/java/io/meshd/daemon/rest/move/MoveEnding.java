@@ -1,5 +1,4 @@
 package io.meshd.daemon.rest.move;
-import java.time.Instant;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
@@ -8,6 +7,7 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.StreamedResponse;
+import io.meshd.daemon.cluster.orchestrate.TargetFit;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.rest.source.RecordedSources;
@@ -18,6 +18,7 @@ import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -71,8 +72,7 @@ record MoveEnding(ClusterAccess cluster) {
           // Again, because a container may have started during the copy, or the target changed.
           MovedSlot now =
               MovedSlot.find(proposer.state(), slot.service().id() + "." + slot.number());
-          new MoveChecks(now, checkStopped(now, move, slot))
-              .requireFittingTarget(Instant.parse(cluster.now()));
+          requireNoWorseTarget(now, checkStopped(now, move, slot), move);
           end(proposer, now, move, false);
           recordCopies(now, target, move);
         }
@@ -81,6 +81,16 @@ record MoveEnding(ClusterAccess cluster) {
       }
       ReportLines.write(
           out, last.step() == Moves.Step.DONE ? last : giveUp(proposer, slot, move, last));
+    }
+  }
+
+  /** If neither node can run the slot at present, it waits where the user wants it. */
+  private void requireNoWorseTarget(MovedSlot slot, NodeRecord target, SlotMove move) {
+    Instant now = Instant.parse(cluster.now());
+    NodeRecord source = slot.state().nodes().get(move.from());
+    if (source != null
+        && TargetFit.obstacle(slot.state(), slot.service(), slot.number(), source, now) == null) {
+      new MoveChecks(slot, target).requireFittingTarget(now);
     }
   }
 

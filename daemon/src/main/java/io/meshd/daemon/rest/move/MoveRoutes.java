@@ -1,6 +1,4 @@
 package io.meshd.daemon.rest.move;
-import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.ClusterState;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Moves;
@@ -13,7 +11,9 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.source.RecordedSources;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
@@ -75,6 +75,9 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
       checks.requireUpToDate();
       move = newMove(slot, target, copied.names(checks.source()));
       new VolumeChecks(cluster, slot, target).requireCopyable(move);
+      for (MovedSlot one : copied.withCompanions(move.volumes())) {
+        new MoveChecks(one, target).requireConstraints();
+      }
       warning = new MoveReadiness(cluster.nodes(), checks).requireForCopy(move.volumes());
       requireClient(exchange, checks);
       requireUnchanged(proposer, checks);
@@ -95,7 +98,9 @@ public record MoveRoutes(ClusterAccess cluster, Ids ids) {
     }
   }
 
-  /** The nodes were asked about the spec from before the checks, which an update may have replaced. */
+  /**
+   * The nodes were asked about the spec from before the checks, which an update may have replaced.
+   */
   private void requireUnchanged(Proposer proposer, MoveChecks checks) {
     MovedSlot before = checks.slot();
     ClusterState state = proposer.state();
