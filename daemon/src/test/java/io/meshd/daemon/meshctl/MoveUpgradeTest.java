@@ -113,18 +113,26 @@ class MoveUpgradeTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void presentVolumeMayChangeItsPathWithoutAConfirmation() {
+    givenDatabaseOnHost2();
+    meshctl("service move --no-copy db host3");
+    meshctl("service update --no-resolve-image --mount-rm /rows --mount-add src=pg16,dst=/data db");
+  }
+
+  @Test
   void copyNeedsUpgradedManagersButAMoveWithoutOneDoesNot() throws IOException {
     givenDatabaseOnHost2();
     upgrade(2, 3);
     List<String> task = running("db");
 
-    run("service move db host3").assertFails("upgrade meshd on host1");
+    run("service move db host3").assertFails("upgrade meshd on host1", "scale the service to 0");
     String path = Paths.SLOT.replace("{id}", "db") + "move";
     String response = call("POST", path, "{\"Node\":\"host3\"}").text();
     assertTrue(response.contains("upgrade all managers"), response);
     assertEquals(task, running("db"));
 
-    meshctl("service move --no-copy db host3");
+    MeshctlResult moved = run("service move --no-copy db host3");
+    assertTrue(moved.err().contains("share a volume with db may move too"), moved.err());
     assertEquals("0/0/1", spread("db"));
   }
 }

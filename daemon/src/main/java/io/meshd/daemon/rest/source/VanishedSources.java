@@ -162,7 +162,10 @@ public final class VanishedSources {
       return;
     }
     for (SlotSource source : SlotSource.of(updated, slot, home)) {
-      boolean unsure = !present.contains(source.mount()) && source.mayBeLeftBehind(home, rollback);
+      String name = source.mount().source();
+      boolean unsure =
+          present.stream().noneMatch(mount -> Objects.equals(mount.source(), name))
+              && source.mayBeLeftBehind(home, rollback);
       if (!(unsure || source.isLeftBehind(home)) || !UsedSources.covers(source.mount())) {
         continue;
       }
