@@ -25,7 +25,7 @@ class ImageNeedsTest extends ReleaseOnSimulation {
 
   private void update(String name, String flags) {
     meshctl("service update -d --no-resolve-image %s %s".formatted(flags, name));
-    pass(60);
+    pass(90);
   }
 
   private void remove(String name) {
@@ -34,7 +34,7 @@ class ImageNeedsTest extends ReleaseOnSimulation {
   }
 
   private boolean needs(String... names) {
-    return ImageNeeds.isNeeded(machine.state(), ID, List.of(names));
+    return ImageNeeds.isNeeded(machine.state(), ID, List.of(names), simulation.now());
   }
 
   /** Those of app:1 to app:9 that are needed. */
@@ -138,6 +138,20 @@ class ImageNeedsTest extends ReleaseOnSimulation {
       meshctl(command);
       pass(30);
       assertTrue(needs("app:1"), command);
+    }
+  }
+
+  @Test
+  void crashLoopIsNoProofThatAVersionWorks() {
+    create("db", DATA, "app:1");
+    update("db", "--image app:2 --args exit=1");
+    update("db", "--image app:3");
+    meshctl("service scale db=0");
+    scriptNewTasks("run=20s exit=1");
+    meshctl("service scale -d db=1");
+    for (int second = 0; second < 120; second += 3) {
+      pass(3);
+      assertTrue(needs("app:1"), "after " + second + " s");
     }
   }
 

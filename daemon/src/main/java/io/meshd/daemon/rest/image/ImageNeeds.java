@@ -17,6 +17,8 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.volume.LastImages;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -33,11 +35,15 @@ public final class ImageNeeds {
       NodeCall.of(Routes.Access.NODES, "images/needed", CommandFormat.LAST_IMAGES)
           .withJson(Image.class);
 
+  /** A task in a crash loop runs too, but not this long without a change of its status. */
+  private static final Duration STEADY = Duration.ofMinutes(1);
+
   private ImageNeeds() {}
 
   /** Adds the leader's end of the call. */
   public static void addTo(Routes routes, ClusterAccess cluster) {
-    ClusterAccess.OnLeader handler = (call, leader) -> respond(call, leader.state());
+    ClusterAccess.OnLeader handler =
+        (call, leader) -> respond(call, leader.state(), Instant.parse(cluster.now()));
     routes.add(CALL.callers(), "GET", CALL.path(), call -> cluster.dispatch(call, handler));
   }
 
@@ -55,19 +61,19 @@ public final class ImageNeeds {
     }
   }
 
-  private static void respond(Exchange exchange, ClusterState state) {
+  private static void respond(Exchange exchange, ClusterState state, Instant now) {
     Image image = CALL.request().apply(exchange);
     if (image == null || image.id == null || image.names == null || image.names.contains(null)) {
       throw new ApiException(400, "invalid request: expected an image's ID and names");
     }
-    exchange.respond(200, isNeeded(state, image.id, image.names));
+    exchange.respond(200, isNeeded(state, image.id, image.names, now));
   }
 
   /**
    * Whether the image is that of a spec that runs or that a rollback can restore, of a task that
    * has not ended, or the last one of a removed service with data.
    */
-  public static boolean isNeeded(ClusterState state, String id, List<String> names) {
+  public static boolean isNeeded(ClusterState state, String id, List<String> names, Instant now) {
     Set<String> keys =
         Stream.concat(Stream.of(id), names.stream())
             .map(ImageReferences::key)
@@ -90,7 +96,7 @@ public final class ImageNeeds {
                         || id.startsWith(reference)
                         || id.startsWith("sha256:" + reference))
         || LastImages.include(state, keys)
-        || state.services().values().stream().anyMatch(one -> mayReturnTo(state, one, names));
+        || state.services().values().stream().anyMatch(one -> mayReturnTo(state, one, names, now));
   }
 
   /**
@@ -98,18 +104,24 @@ public final class ImageNeeds {
    * update's status alone does not tell, because a stop or a scale clears it.
    */
   private static boolean mayReturnTo(
-      ClusterState state, ServiceRecord service, List<String> names) {
+      ClusterState state, ServiceRecord service, List<String> names, Instant now) {
     String image = RegistryAuth.imageOf(service.spec().taskTemplate());
     return LastImages.writesToStorage(service)
         && names.stream().anyMatch(name -> ImageReferences.shareRepository(name, image))
         && (service.updatePaused()
-            || state.tasks().values().stream().noneMatch(task -> works(service, task)));
+            || state.tasks().values().stream().noneMatch(task -> works(service, task, now)));
   }
 
-  private static boolean works(ServiceRecord service, TaskRecord task) {
+  private static boolean works(ServiceRecord service, TaskRecord task, Instant now) {
     boolean completed = service.isUpToDate(task) && task.status().shown() == TaskState.COMPLETE;
     return task.serviceId().equals(service.id())
         && ServiceSpecs.wantsTasks(service.spec())
-        && (task.running() || completed);
+        && (completed || runsSteadily(task, now));
+  }
+
+  private static boolean runsSteadily(TaskRecord task, Instant now) {
+    return task.running()
+        && task.status().runsWell()
+        && Instant.parse(task.updatedAt()).plus(STEADY).isBefore(now);
   }
 }

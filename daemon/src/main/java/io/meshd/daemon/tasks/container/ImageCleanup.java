@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Sets;
 import io.meshd.daemon.host.disk.DiskThreads;
 import io.meshd.daemon.host.disk.DiskUsage;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -258,7 +259,9 @@ public final class ImageCleanup implements AutoCloseable {
         return;
       }
       Set<String> names = ownNames(id, unusedAt);
-      if (names != null && !leader.needs(id, names) && remove(id, names, unusedAt)) {
+      if (names != null
+          && !leader.needs(id, withDigests(id, names))
+          && remove(id, names, unusedAt)) {
         LOG.info(
             "removed the unused image {} {}, because the Docker Engine's disk was {} % full",
             id, names, used);
@@ -266,6 +269,14 @@ public final class ImageCleanup implements AutoCloseable {
         pulled.markUsed(id); // so that it is not tried at every pass
       }
     }
+  }
+
+  /** In containerd's store, an image loses its digests with its tag, and so its repository. */
+  private Set<String> withDigests(String id, Set<String> names) {
+    PulledImages.Image record = pulled.find(id);
+    return record == null
+        ? names
+        : Sets.union(names, Sets.filter(record.names(), name -> !PulledImages.isTag(name)));
   }
 
   /** Of the bytes or the inodes, whichever are scarcer; 0 if meshd cannot see the Engine's disk. */
