@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /** The updates that undo a deploy, in the order of the restored specs. */
 final class RollbackPlan implements DeployPlan {
@@ -70,6 +71,11 @@ final class RollbackPlan implements DeployPlan {
     boolean hasUndoPoint() {
       return deploy().undo() != null;
     }
+
+    /** A leader of 0.9 restores the previous spec without the label that keeps it stopped. */
+    boolean couldStartAfterJob() {
+      return needsUpdate() && !hasUndoPoint() && ComposeLabels.stoppedFor(service.spec()) != null;
+    }
   }
 
   RollbackPlan(Session session, UndoChoice choice, StackServices stack) {
@@ -115,13 +121,20 @@ final class RollbackPlan implements DeployPlan {
     return "service " + name;
   }
 
-  /** Why the manager would refuse updates. */
+  /** Why updates would be refused. */
   List<String> errors() {
-    return check.errors();
+    Stream<String> ofStopped =
+        steps.values().stream()
+            .filter(Step::couldStartAfterJob)
+            .map(
+                step ->
+                    "service %1$s: a deploy has stopped it for a job, which may have migrated its data: deploy again; or, if the data is unchanged, first run `meshctl service update --label-rm %2$s %1$s`"
+                        .formatted(step.name(), ComposeLabels.STOPPED_FOR));
+    return Stream.concat(check.errors().stream(), ofStopped).toList();
   }
 
   boolean refuses(Step step) {
-    return check.refuses(subject(step.name()));
+    return check.refuses(subject(step.name())) || step.couldStartAfterJob();
   }
 
   @Override

@@ -46,6 +46,13 @@ abstract class ComposeOnSimulation extends MeshctlOnSimulation {
 
   volatile DefaultHostIps hostIps = new DefaultHostIps("", "");
 
+  ComposeOnSimulation() {}
+
+  /** With nodes that know log formats up to that one. */
+  ComposeOnSimulation(int logFormat) {
+    super(1, logFormat);
+  }
+
   @BeforeEach
   void serveEngines() {
     serve(

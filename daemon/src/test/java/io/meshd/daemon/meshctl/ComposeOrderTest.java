@@ -71,6 +71,49 @@ class ComposeOrderTest extends ComposeOnSimulation {
   }
 
   @Test
+  void startRefusesAServiceThatWasDownDuringItsMigration() {
+    String project = "migrate: {command: [%s]}\napp: {command: [%s], %s}";
+    compose(project.formatted("run=1s", "v1, run=30s", AFTER_MIGRATION)).orFail();
+    pass(60);
+    compose(project.formatted("run=60s", "v2", AFTER_MIGRATION), "--timeout 10s")
+        .assertFails("stay stopped");
+    pass(100);
+
+    run("stack start s").assertFails("may have migrated its data");
+
+    assertRunning("");
+  }
+
+  @Test
+  void failedSecondJobStartsNoOldVersionAfterACompletedMigration() {
+    String project =
+        """
+        migrate: {command: [%s]}
+        seed: {command: [%s], %s}
+        app: {command: [%s], depends_on: {seed: {condition: service_completed_successfully}}}
+        """;
+    compose(project.formatted("run=1s", "run=1s", AFTER_MIGRATION, "v1")).orFail();
+
+    compose(project.formatted("v2, run=1s", "run=2s, exit=1", AFTER_MIGRATION, "v2"))
+        .assertFails("s_seed", "stay stopped");
+
+    pass(30);
+    assertRunning("");
+  }
+
+  @Test
+  void serviceRollbackLeavesAServiceStoppedForItsMigration() {
+    compose(project("command: [run=1s]", "v0")).orFail();
+    givenFirstVersion();
+    compose(project("command: [run=100s]", "v2"), "--timeout 40s").assertFails("stay stopped");
+
+    run("service rollback s_app").assertFails("may have migrated its data");
+
+    pass(30);
+    assertRunning("migrate cache");
+  }
+
+  @Test
   void failureActionAppliesToAServiceThatWasStopped() {
     givenFirstVersion();
     compose(project("command: [run=1s]", "v1").replaceFirst("v1", "run=2s, exit=1"))

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -37,6 +38,9 @@ final class EarlyStops {
   private final TaskStops stops;
   private final Set<String> asked = new HashSet<>();
 
+  /** Those of {@link #asked} that were down already, which a failed job must not start. */
+  private final Set<String> wereDown = new HashSet<>();
+
   EarlyStops(Session session, ExistingStack stack, Collection<PlannedService> services) {
     this.stack = stack;
     this.services = services;
@@ -54,6 +58,9 @@ final class EarlyStops {
         continue;
       }
       if (!asked.contains(service.name)) {
+        if (isDown(service)) {
+          wereDown.add(service.name);
+        }
         change(service, spec -> ComposeLabels.add(spec, labels -> labels.stoppedFor = next.name));
         asked.add(service.name);
       }
@@ -73,7 +80,7 @@ final class EarlyStops {
 
   List<PlannedService> stoppedFor(PlannedService next) {
     return services.stream()
-        .filter(one -> one.awaitedJobs().contains(next) && mustStop(one) && !wasDown(one))
+        .filter(one -> one.awaitedJobs().contains(next) && mustStop(one))
         .toList();
   }
 
@@ -86,15 +93,9 @@ final class EarlyStops {
         && ServiceSender.replacesTasks(service);
   }
 
-  /**
-   * Whether the service stays stopped anyway, as after {@code docker stop}. It then gets no label,
-   * so that a failed job does not start its old version.
-   */
-  private boolean wasDown(PlannedService service) {
-    // `stack start` must not start the old version of a stopped service after a migration.
-    if (asked.contains(service.name)
-        || service.oldLabels.stopped
-        || service.oldLabels.stoppedFor != null) {
+  /** Whether the service stays stopped without any label, as after {@code docker stop}. */
+  private boolean isDown(PlannedService service) {
+    if (service.oldLabels.stopped) {
       return false;
     }
     List<Tasks.Task> tasks = stack.tasks(service.deployed);
@@ -135,8 +136,9 @@ final class EarlyStops {
 
   /**
    * After a failed deploy, starts the services that it has stopped for a migration that has failed.
-   * The others stay stopped, because their data may have the new format. That includes those that
-   * an earlier deploy has stopped, whose migration may have completed.
+   * The others stay stopped, because their data may have the new format. That includes those for
+   * which another job has run, and those that an earlier deploy has stopped, whose migration may
+   * have completed.
    *
    * @return lines for the error, each after a line feed
    */
@@ -153,6 +155,8 @@ final class EarlyStops {
         List<PlannedService> jobs =
             service.awaitedJobs().stream().filter(job -> now.containsKey(job.name)).toList();
         if (service.oldLabels.stoppedFor == null
+            && !wereDown.contains(service.name)
+            && jobs.stream().noneMatch(job -> !failed.contains(job.name) && wasStarted(job, now))
             && jobs.stream().anyMatch(job -> failed.contains(job.name))
             && jobs.stream()
                 .allMatch(job -> failed.contains(job.name) ? end(job) : !mayRun(read(job)))) {
@@ -178,6 +182,12 @@ final class EarlyStops {
             ? ""
             : "\nThese stay stopped until then, because a job may have changed their data: %s. To start one unchanged, run `meshctl service update --label-rm %s SERVICE`"
                 .formatted(String.join(", ", left), ComposeLabels.STOPPED_FOR));
+  }
+
+  /** Whether this deploy has created the job, or begun a new run of it. */
+  private static boolean wasStarted(PlannedService job, Map<String, JsonNode> now) {
+    String run = "/JobStatus/JobIteration";
+    return !Objects.requireNonNull(now.get(job.name)).at(run).equals(job.deployed.at(run));
   }
 
   /** Makes sure that no further attempt runs beside the old version; false if that cannot be. */
