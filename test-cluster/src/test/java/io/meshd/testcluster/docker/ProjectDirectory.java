@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A Compose project that all nodes see, in which commands run with Compose 2.26 or later. */
-record ProjectDirectory(Cluster cluster, Path path) {
+public record ProjectDirectory(Cluster cluster, Path path) {
   /** Debian 12 has only Compose 1, so without a chosen Engine that of Debian 13 is used. */
-  static ProjectDirectory create(Cluster cluster, String name) {
+  public static ProjectDirectory create(Cluster cluster, String name) {
     Path chosen = cluster.state().resolve("engine/docker-compose");
     String program =
         Files.exists(chosen)
@@ -24,11 +24,11 @@ record ProjectDirectory(Cluster cluster, Path path) {
     return new ProjectDirectory(cluster, path);
   }
 
-  void write(String file, String text) {
+  public void write(String file, String text) {
     assertDoesNotThrow(() -> Files.writeString(path.resolve(file), text));
   }
 
-  CommandResult run(String node, String script) {
+  public CommandResult run(String node, String script) {
     return cluster.run(
         node, "sh", "-ec", "cd '%s'; PATH=$PWD/bin:$PATH; %s".formatted(path, script));
   }

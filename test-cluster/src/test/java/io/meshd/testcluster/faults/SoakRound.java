@@ -116,6 +116,7 @@ final class SoakRound {
   private final ServiceCommands services;
   private final UserCertificates certificates;
   private final NodeApi api;
+  private final SoakData data;
   private final List<Task> servers;
 
   /** Has three digits, and stands for each @ in the scripts. */
@@ -125,6 +126,7 @@ final class SoakRound {
     this.cluster = cluster;
     services = new ServiceCommands(cluster);
     api = new NodeApi(cluster.state(), "n1");
+    data = new SoakData(cluster);
     certificates = UserCertificates.make(cluster);
     NODES.forEach(node -> certificates.install(cluster, node));
     // A frozen leader keeps its tasks, however long the election takes.
@@ -170,6 +172,7 @@ final class SoakRound {
         .untilAsserted(
             () -> sh("client", "curl -fsS --fail-early -m 5 'http://10.99.0.[1-4]:10@/hostname'"));
     useEverything();
+    data.work(number);
     meshctl("n1", "service update -d --label-add changed@ --publish-add 13@:80 stack@_web@");
     vanish();
     meshctl("n1", "service rm job@");
@@ -185,6 +188,7 @@ final class SoakRound {
             () ->
                 NODES.stream()
                     .allMatch(node -> cluster.engine(node, "ps", "-aq").orFail().isBlank()));
+    data.removeVolumes(number);
   }
 
   /** The metrics that name a port, floating address, service or network of this round. */
