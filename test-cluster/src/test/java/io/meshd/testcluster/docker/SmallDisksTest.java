@@ -196,6 +196,36 @@ class SmallDisksTest {
         });
   }
 
+  /** In containerd's store, an image whose tag has moved has no name any more. */
+  @Test
+  @Order(2)
+  void stoppedDatabaseKeepsTheImageWhoseTagHasMoved() {
+    String withData = imageOfMovedTag("ledger", "--mount src=ledger,dst=/rows ");
+    String withoutData = imageOfMovedTag("cache", "");
+
+    fill("n2", 88);
+
+    await().atMost(TIMEOUT).until(() -> !has("n2", withoutData));
+    assertTrue(has("n2", withData));
+    cluster.sh("n2", "rm " + disk("n2") + "/ballast");
+    meshctl("service rm ledger cache");
+  }
+
+  /** Leaves a stopped service on n2, and returns the ID of the image that it first ran. */
+  private String imageOfMovedTag(String name, String flags) {
+    String image = REGISTRY + "/" + name + ":latest";
+    String images = "docker ps -aq -f name=^" + name + "[.] | xargs docker inspect -f {{.Image}}";
+    var _ = push(name, 1, "latest");
+    create(name, "--init --constraint node.hostname==n2 " + flags + image + " sleep 1000");
+    awaitOutput("n2", "docker ps -q -f name=^" + name + "[.] | wc -l", "1");
+    String first = cluster.sh("n2", images).strip();
+    var _ = push(name, 1, "latest");
+    meshctl("service update -q --no-resolve-image --update-monitor 1s --force " + name);
+    meshctl("service scale " + name + "=0");
+    awaitOutput("n2", images + " | grep -c " + first, "0");
+    return first;
+  }
+
   @Test
   @Order(2)
   void logHasALimitUnlessItsServiceSetsOne() {
@@ -313,34 +343,5 @@ class SmallDisksTest {
 
     cluster.sh("n1", "rm " + disk("n1") + "/ballast");
     awaitOutput("n1", "docker exec notes cat /upload", "kept");
-  }
-
-  /** In containerd's store, an image whose tag has moved has no name any more. */
-  @Test
-  @Order(7)
-  void stoppedDatabaseKeepsTheImageWhoseTagHasMoved() {
-    cluster.sh("n2", "rm -f " + disk("n2") + "/ballast");
-    String withData = imageOfMovedTag("ledger", "--mount src=ledger,dst=/rows ");
-    String withoutData = imageOfMovedTag("cache", "");
-
-    fill("n2", 88);
-
-    await().atMost(TIMEOUT).until(() -> !has("n2", withoutData));
-    assertTrue(has("n2", withData));
-  }
-
-  /** Leaves a stopped service on n2, and returns the ID of the image that it first ran. */
-  private String imageOfMovedTag(String name, String flags) {
-    String image = REGISTRY + "/" + name + ":latest";
-    String images = "docker ps -aq -f name=^" + name + "[.] | xargs docker inspect -f {{.Image}}";
-    var _ = push(name, 1, "latest");
-    create(name, "--init --constraint node.hostname==n2 " + flags + image + " sleep 1000");
-    awaitOutput("n2", "docker ps -q -f name=^" + name + "[.] | wc -l", "1");
-    String first = cluster.sh("n2", images).strip();
-    var _ = push(name, 1, "latest");
-    meshctl("service update -q --no-resolve-image --update-monitor 1s --force " + name);
-    meshctl("service scale " + name + "=0");
-    awaitOutput("n2", images + " | grep -c " + first, "0");
-    return first;
   }
 }
