@@ -197,6 +197,9 @@ public final class CommandFormat {
   /** The last images of removed services, and leaders that say whether an image is needed. */
   public static final int LAST_IMAGES = 18;
 
+  /** A takeover's demotions exclude tasks as a change of their nodes, and so begin no update. */
+  public static final int DEMOTED_BY_TAKEOVER = 18;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = STORED_HOLDS;
 

@@ -323,6 +323,26 @@ class StoredHoldsTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void forcedClusterRollsNoServiceOfAFormerManagerBack() {
+    meshctl("node promote host2");
+    givenOnHost2(
+        "db", VOLUME + " --constraint node.role==manager --update-failure-action rollback", "");
+    meshctl("service update --no-resolve-image --args v2 db");
+    meshctl("service update --no-resolve-image --label-add release=2 db");
+    ServiceRecord before = machine.service("db");
+
+    machine.done(new Command.TakeOver(simulation.at(), "n1"));
+    pass(120);
+
+    assertEquals(before.spec(), machine.service("db").spec());
+    assertEquals(before.updateStatus(), machine.service("db").updateStatus());
+    assertEquals(WAITS, spread("db"));
+    meshctl("node promote host2");
+    pass(60);
+    assertEquals(List.of("v2"), runningScripts("db"));
+  }
+
+  @Test
   void updateMayExcludeARemovedNodeButStartsNothing() {
     givenOnHost2("db", VOLUME, "");
     meshctl("node rm --force host2");

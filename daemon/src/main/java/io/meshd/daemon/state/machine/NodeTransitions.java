@@ -136,6 +136,10 @@ final class NodeTransitions {
         NodeRecord.Edit edit = node.new Edit();
         edit.spec = new Nodes.NodeSpec(old.name(), old.labels(), role.word(), old.availability());
         edit.statusMessage = isSelf ? null : node.statusMessage();
+        if (draft.means(CommandFormat.DEMOTED_BY_TAKEOVER)
+            && excludes(draft, node, edit.build(draft))) {
+          edit.exclusionVersion = draft.version();
+        }
         put(draft, edit.build(draft));
       }
     }
