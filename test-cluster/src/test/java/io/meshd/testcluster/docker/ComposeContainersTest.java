@@ -144,10 +144,14 @@ class ComposeContainersTest {
   @Test
   @Order(3)
   void rebootStartsWhatRanAndRestoresTheSecretsOfTheRest() {
+    project.sh(
+        "docker run -d --name side --restart always --network container:web busybox sleep 999");
     cluster.cutPower("n1");
     assertEquals(List.of(true, false), List.of(isOnDisk("shop_web"), isOnDisk(SECRET)));
     cluster.start("n1");
     awaitNextRun();
+    awaitSays("docker exec side wget -qO- 127.0.0.1", 0, "run");
+    project.sh("docker rm -f side");
     awaitSays("docker exec plain cat /run/secrets/word", 0, SECRET);
     awaitOneShotRuns(3);
     await().untilAsserted(() -> project.sh("docker start once"));

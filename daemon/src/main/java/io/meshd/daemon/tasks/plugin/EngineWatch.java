@@ -32,7 +32,7 @@ final class EngineWatch implements AutoCloseable {
   private static final Map<String, List<String>> EVENTS =
       Map.of(
           "type", List.of("network", "container"),
-          "event", List.of("connect", "disconnect", "rename", "create", "destroy"));
+          "event", List.of("connect", "disconnect", "rename", "create", "destroy", "start"));
 
   private final Engine engine;
   private final Bindings bindings;
@@ -42,6 +42,7 @@ final class EngineWatch implements AutoCloseable {
   private final ContainerNames names;
   private final HostsFiles hostsFiles;
   private final MissedStarts missedStarts;
+  private final TaskSidecars sidecars;
   private final WaitingContainers waiting;
   private final EgressNetwork.DeviceListener egressDevice;
   private final Consumer<Set<String>> bridgeDevices;
@@ -81,6 +82,7 @@ final class EngineWatch implements AutoCloseable {
     this.names = new ContainerNames(engine, cluster, comparing::wake);
     this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster, this::compareNow);
+    this.sidecars = new TaskSidecars(engine);
     this.waiting = waiting;
     this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, this::onEvent);
   }
@@ -113,6 +115,10 @@ final class EngineWatch implements AutoCloseable {
         switch (event.path("Action").asText()) {
           case "connect" -> !hasOnlyTasks(event.path("Actor").path("ID").asText());
           case "create" -> event.at("/Actor/Attributes/name").asText().equals(EgressNetwork.NAME);
+          case "start" -> {
+            sidecars.onContainerStart();
+            yield false;
+          }
           default -> true;
         };
     if (matters) {
@@ -132,6 +138,7 @@ final class EngineWatch implements AutoCloseable {
     if (now && !present) {
       LOG.info("connected to the Docker Engine");
       missedStarts.repeat();
+      sidecars.onEngineStart();
       bridges = MissingNode.getInstance();
       rootKnown = false;
     }
@@ -228,6 +235,7 @@ final class EngineWatch implements AutoCloseable {
   public void close() {
     events.close();
     missedStarts.close();
+    sidecars.close();
     waiting.close();
     comparing.close();
   }

@@ -115,7 +115,7 @@ final class MissedStarts implements AutoCloseable {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       Thread.sleep(RETRY_INTERVAL);
       for (JsonNode container : missed()) {
-        start(engine, container);
+        var _ = start(engine, container);
       }
     }
   }
@@ -124,8 +124,7 @@ final class MissedStarts implements AutoCloseable {
     return exited(engine, MissedStarts::isMissed);
   }
 
-  private static List<JsonNode> exited(Engine engine, Predicate<JsonNode> wanted)
-      throws IOException {
+  static List<JsonNode> exited(Engine engine, Predicate<JsonNode> wanted) throws IOException {
     String query =
         "/containers/json?all=true&filters=" + Engine.query(Map.of("status", List.of("exited")));
     List<JsonNode> missed = new ArrayList<>();
@@ -155,33 +154,47 @@ final class MissedStarts implements AutoCloseable {
             container.path("HostConfig").path("RestartPolicy").path("Name").asText());
   }
 
-  /** Starts a container, and then the sidecars that could not start without it. */
-  static void start(Engine engine, JsonNode container) throws IOException {
+  /**
+   * Starts a container, and then the sidecars that could not start without it. Returns false if the
+   * Engine refuses that container.
+   */
+  static boolean start(Engine engine, JsonNode container) throws IOException {
     String name = container.path("Name").asText().replace("/", "");
     String path = "/containers/" + container.path("Id").asText() + "/start";
     try (EngineAnswer answer = engine.ask("POST", path, null, Map.of(), START_LIMIT)) {
       var _ = answer.json();
-      LOG.info("started container {}, which was waiting for an address on a meshd network", name);
+      LOG.info("started container {}, which was waiting for meshd", name);
     } catch (ApiException e) {
       LOG.warn("cannot start container {}: {}", name, e.text());
-      return;
+      return false;
     }
     for (JsonNode sidecar : exited(engine, other -> waitsFor(other, container))) {
-      start(engine, sidecar);
+      var _ = start(engine, sidecar);
     }
+    return true;
   }
 
-  /** Whether a container failed to join a namespace of another, because that was not running. */
   private static boolean waitsFor(JsonNode sidecar, JsonNode owner) {
-    return failedWith(sidecar, error -> error.contains("running"))
-        && Stream.of("NetworkMode", "PidMode", "IpcMode")
-            .map(key -> sidecar.path("HostConfig").path(key).asText())
-            .filter(mode -> mode.startsWith(SHARED))
-            .map(mode -> mode.substring(SHARED.length()))
+    return lacksOwner(sidecar)
+        && ownerReferences(sidecar).stream()
             .anyMatch(
                 reference ->
                     owner.path("Id").asText().startsWith(reference)
                         || owner.path("Name").asText().equals("/" + reference));
+  }
+
+  /** Whether a container failed to join a namespace of another, because that was not running. */
+  static boolean lacksOwner(JsonNode sidecar) {
+    return failedWith(sidecar, error -> error.contains("running"));
+  }
+
+  /** The IDs or names of the containers whose namespaces a container joins. */
+  static List<String> ownerReferences(JsonNode sidecar) {
+    return Stream.of("NetworkMode", "PidMode", "IpcMode")
+        .map(key -> sidecar.path("HostConfig").path(key).asText())
+        .filter(mode -> mode.startsWith(SHARED))
+        .map(mode -> mode.substring(SHARED.length()))
+        .toList();
   }
 
   @Override

@@ -121,7 +121,7 @@ final class WaitingContainers implements AutoCloseable {
     try {
       cluster.prepare(container.id());
       if (MissedStarts.failedWith(container.inspected(), NO_NETWORK.asPredicate())) {
-        MissedStarts.start(engine, container.inspected());
+        var _ = MissedStarts.start(engine, container.inspected());
       }
     } catch (IOException e) {
       throw new IOException(container.name() + ": " + e.getMessage(), e);

@@ -39,7 +39,8 @@
  * dockerd's own start waits for the plugin, so meshd starts first. If meshd does not run or the
  * cluster has no leader when dockerd starts or restarts a container, MissedStarts starts the
  * container later. WaitingContainers does the same for containers whose network did not exist yet,
- * and LeaveCleanup takes containers off the networks when the node leaves.
+ * and TaskSidecars for those that join a namespace of a task. LeaveCleanup takes containers off the
+ * networks when the node leaves.
  */
 @NullMarked
 package io.meshd.daemon.tasks.plugin;
