@@ -1,17 +1,20 @@
 package io.meshd.cli.stack;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Deploys;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.command.ServiceOrder;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.VersionedChange;
+import io.meshd.cli.stack.plan.DependentRestarts;
 import io.meshd.cli.stack.plan.DeployPlan;
 import io.meshd.cli.stack.plan.PlanCheck;
 import io.meshd.cli.stack.plan.StartCondition;
@@ -21,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** The updates that undo a deploy, in the order of the restored specs. */
@@ -33,6 +38,9 @@ final class RollbackPlan implements DeployPlan {
 
   /** By name, in the order in which they are sent. */
   private final Map<String, Step> steps = new LinkedHashMap<>();
+
+  /** The services that keep their containers' settings, but restart with a restored dependency. */
+  private final Set<String> restarts = new TreeSet<>();
 
   private final Map<String, Map<String, StartCondition>> dependencies = new LinkedHashMap<>();
   private final PlanCheck check;
@@ -96,13 +104,6 @@ final class RollbackPlan implements DeployPlan {
                 .thenComparingInt(step -> order.needs(step.name()).size())
                 .thenComparingLong(step -> -step.deploy().index()))
         .forEach(step -> steps.put(step.name(), step));
-    StartConditions conditions =
-        new StartConditions(order, name -> !dependencies.containsKey(name));
-    for (Step step : steps.values()) {
-      if (!step.isStopped()) {
-        dependencies.put(step.name(), conditions.of(step.name()));
-      }
-    }
     check =
         new PlanCheck(
             api,
@@ -115,6 +116,35 @@ final class RollbackPlan implements DeployPlan {
                             subject(step.name()),
                             Json.MAPPER.valueToTree(step.spec())))
                 .toList());
+    findRestarts(choice);
+    StartConditions conditions =
+        new StartConditions(order, name -> !dependencies.containsKey(name));
+    Stream.concat(
+            steps.values().stream().filter(step -> !step.isStopped()).map(Step::name),
+            restarts.stream())
+        .distinct()
+        .sorted(Comparator.comparingInt(name -> order.needs(name).size()))
+        .forEachOrdered(name -> dependencies.put(name, conditions.of(name)));
+  }
+
+  private void findRestarts(UndoChoice choice) {
+    List<Tasks.Task> tasks = stack.tasks();
+    for (Services.Service service : stack.all().values()) {
+      String name = service.spec().name();
+      List<Tasks.Task> running = DependentRestarts.running(service.id(), tasks);
+      if (!running.isEmpty()
+          && !choice.leftNames.contains(name)
+          && !replaces(name)
+          && ComposeLabels.names(service.spec(), ComposeLabels.RESTARTS_WITH).stream()
+              .map(steps::get)
+              .filter(target -> target != null && !target.isStopped())
+              .anyMatch(
+                  target ->
+                      check.replacesTasks(subject(target.name()))
+                          || DependentRestarts.isDue(target.service(), running))) {
+        restarts.add(name);
+      }
+    }
   }
 
   private static String subject(String name) {
@@ -128,8 +158,9 @@ final class RollbackPlan implements DeployPlan {
             .filter(Step::couldStartAfterJob)
             .map(
                 step ->
-                    "service %1$s: a deploy has stopped it for a job, which may have migrated its data: deploy again; or, if the data is unchanged, first run `meshctl service update --label-rm %2$s %1$s`"
-                        .formatted(step.name(), ComposeLabels.STOPPED_FOR));
+                    subject(step.name())
+                        + ": "
+                        + ComposeLabels.whyStoppedFor(step.service().spec()));
     return Stream.concat(check.errors().stream(), ofStopped).toList();
   }
 
@@ -156,6 +187,7 @@ final class RollbackPlan implements DeployPlan {
         session.out().println("  after " + String.join(", ", targets.keySet()));
       }
     }
+    restarts.forEach(name -> session.out().println("Would restart service " + name));
     session.out().println("Nothing was changed");
   }
 
@@ -177,12 +209,27 @@ final class RollbackPlan implements DeployPlan {
 
   @Override
   public boolean replaces(String name) {
-    return check.replacesTasks(subject(name));
+    return restarts.contains(name) || check.replacesTasks(subject(name));
   }
 
   @Override
   public String send(String name, String deploy) {
-    Step step = Objects.requireNonNull(steps.get(name));
+    Step step = steps.get(name);
+    if (!restarts.contains(name)) {
+      return restore(Objects.requireNonNull(step));
+    }
+    String restored = step != null && step.needsUpdate() ? restore(step) + "\n" : "";
+    stack.change(
+        name,
+        spec -> {
+          ObjectNode task = spec.withObject("/TaskTemplate");
+          task.put("ForceUpdate", task.path("ForceUpdate").asLong() + 1);
+        });
+    return restored + "Restarting service " + name;
+  }
+
+  private String restore(Step step) {
+    String name = step.name();
     if (!step.needsUpdate()) {
       return alreadyUndone(step);
     }

@@ -124,11 +124,8 @@ public final class StackStart extends CliCommand {
   }
 
   private static void refuseMigration(Services.ServiceSpec spec) {
-    String job = ComposeLabels.stoppedFor(spec);
-    if (job != null) {
-      throw new Failure(
-          "a deploy has stopped %1$s for the job %2$s, which may have migrated its data: deploy again; or, if the data is unchanged, run `meshctl service update --label-rm %3$s %1$s`"
-              .formatted(spec.name(), job, ComposeLabels.STOPPED_FOR));
+    if (ComposeLabels.stoppedFor(spec) != null) {
+      throw new Failure(ComposeLabels.whyStoppedFor(spec));
     }
   }
 

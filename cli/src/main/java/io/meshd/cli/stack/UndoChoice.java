@@ -24,6 +24,9 @@ final class UndoChoice {
   /** A line for each service that keeps its spec, with the reason. */
   final List<String> left = new ArrayList<>();
 
+  /** The names of those services. */
+  final List<String> leftNames = new ArrayList<>();
+
   /** The names of those among them that somebody has edited. */
   final List<String> edited = new ArrayList<>();
 
@@ -84,6 +87,7 @@ final class UndoChoice {
   }
 
   void leave(String name, String reason) {
+    leftNames.add(name);
     left.add("Service %s stays as it is: %s".formatted(name, reason));
   }
 

@@ -2,7 +2,6 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -107,20 +106,6 @@ class ComposeDeployTest extends ComposeOnSimulation {
     assertEquals(spec("s_web").findValue("Image"), spec("s_worker").findValue("Image"));
     compose("web: {image: 'image:2'}").orFail();
     assertEquals("image:2", spec("s_web").findPath("Image").asText());
-  }
-
-  @Test
-  void restartsADependentOnlyIfItAsksAndItsTargetChanges() {
-    String project =
-        "{db: {command: [v1]}, a: {depends_on: {db: {restart: true}}}, b: {depends_on: {db: {}}}}";
-    compose(project).orFail();
-    List<String> asking = running("s_a");
-    List<String> other = running("s_b");
-    compose(project).orFail();
-    assertEquals(asking, running("s_a"));
-    compose(project.replace("v1", "v2")).orFail();
-    assertNotEquals(asking, running("s_a"));
-    assertEquals(other, running("s_b"));
   }
 
   @Test

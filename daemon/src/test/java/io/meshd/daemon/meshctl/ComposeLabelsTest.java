@@ -45,7 +45,7 @@ class ComposeLabelsTest extends ComposeOnSimulation {
               platform: linux/s390x
               depends_on:
                 cache: {condition: service_started, required: false}
-                db: {condition: service_healthy}
+                db: {condition: service_healthy, restart: true}
                 queue: {condition: service_started}
             cache: {}
             db: {}
@@ -58,6 +58,7 @@ class ComposeLabelsTest extends ComposeOnSimulation {
         com.docker.stack.image=image
         com.docker.stack.namespace=s
         meshd.compose.depends-on.optional=s_cache
+        meshd.compose.depends-on.restart=s_db
         meshd.compose.depends-on.started=s_cache,s_queue
         meshd.compose.depends-on=s_cache,s_db,s_queue
         meshd.compose.directory=HERE

@@ -243,8 +243,9 @@ public final class ComposePlan implements DeployPlan {
       node.place(service, images);
       service.newLabels.directory = project.directory().toString();
       service.newLabels.dependsOn = dependencyNames(service, _ -> true);
-      service.newLabels.onlyStarted = dependencyNames(service, StartCondition::onlyStart);
-      service.newLabels.optional = dependencyNames(service, condition -> !condition.required());
+      service.newLabels.onlyStarted = dependencyNames(service, one -> one.condition().onlyStart());
+      service.newLabels.optional = dependencyNames(service, one -> !one.condition().required());
+      service.newLabels.restartsWith = dependencyNames(service, PlannedService.Dependency::restart);
       images.checkPlatform(service);
       ServiceSender.keepFlags(service);
       OwnAddress.apply(service, options.services().isEmpty());
@@ -263,11 +264,8 @@ public final class ComposePlan implements DeployPlan {
 
   /** Labels store the order, for the commands that do not read the project's files. */
   private static List<String> dependencyNames(
-      PlannedService service, Predicate<StartCondition> which) {
-    return service.dependencies.stream()
-        .filter(one -> which.test(one.condition()))
-        .map(one -> one.target().name)
-        .toList();
+      PlannedService service, Predicate<PlannedService.Dependency> which) {
+    return service.dependencies.stream().filter(which).map(one -> one.target().name).toList();
   }
 
   private void readDependencies(PlannedService service) {
@@ -340,7 +338,7 @@ public final class ComposePlan implements DeployPlan {
     payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
     tasks = ExistingStack.tasksOf(stack.api(), stack.name());
     for (PlannedService service : oneOff ? List.<PlannedService>of() : inStartOrder()) {
-
+      service.missedRestart = ServiceSender.hasMissedRestart(service, tasks);
       calls.add(
           new DryRuns.Call(
               service.deployed.isMissingNode()

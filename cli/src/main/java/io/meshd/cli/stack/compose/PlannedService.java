@@ -69,6 +69,9 @@ final class PlannedService {
   /** Whether another service waits for its completion, which makes it a job. */
   boolean mustComplete;
 
+  /** Whether an earlier command has changed a dependency that restarts it, but not restarted it. */
+  boolean missedRestart;
+
   /** {@code restart}: whether a change of the target also replaces this service's tasks. */
   record Dependency(PlannedService target, StartCondition condition, boolean restart) {}
 

@@ -12,6 +12,7 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.http.VersionedChange;
+import io.meshd.cli.stack.plan.DependentRestarts;
 import io.meshd.cli.stack.plan.DeployPlan;
 import java.util.Comparator;
 import java.util.List;
@@ -186,8 +187,23 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
   }
 
   private static boolean restartsWithDependency(PlannedService service) {
+    return service.missedRestart
+        || service.dependencies.stream()
+            .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
+  }
+
+  /** See {@link PlannedService#missedRestart}. {@code ofStack}: the tasks of all services. */
+  static boolean hasMissedRestart(PlannedService service, List<Tasks.Task> ofStack) {
+    String id = service.deployed.path("ID").asText();
     return service.dependencies.stream()
-        .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
+        .filter(one -> one.restart() && service.oldLabels.restartsWith.contains(one.target().name))
+        .map(one -> one.target().deployed)
+        .filter(target -> !target.isMissingNode())
+        .anyMatch(
+            target ->
+                DependentRestarts.isDue(
+                    ApiClient.convert(target, Services.Service.class),
+                    DependentRestarts.running(id, ofStack)));
   }
 
   private void convert(PlannedService service, JsonNode now) {

@@ -50,6 +50,9 @@ public final class ComposeLabels {
   /** Those of {@link #DEPENDS_ON} that are not required. */
   public static final String OPTIONAL = "meshd.compose.depends-on.optional";
 
+  /** Those of {@link #DEPENDS_ON} whose change restarts the service. */
+  public static final String RESTARTS_WITH = "meshd.compose.depends-on.restart";
+
   /**
    * On a replicated service: the leader stops its tasks and starts none. The value is the job whose
    * migration needs that. No previous spec has this label, so no rollback stops a service.
@@ -122,7 +125,8 @@ public final class ComposeLabels {
 
   /** The labels that are part of no release: they say how a service is stopped, started or sent. */
   public static final List<String> OUTSIDE_RELEASES =
-      List.of(STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED);
+      List.of(
+          STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED, RESTARTS_WITH);
 
   /** The labels that say how a deploy has found the image, whose version the spec itself names. */
   public static final List<String> IMAGE_ORIGIN =
@@ -144,6 +148,7 @@ public final class ComposeLabels {
     public List<String> dependsOn;
     public List<String> onlyStarted;
     public List<String> optional;
+    public List<String> restartsWith;
     public boolean emulated;
     public List<String> awaited;
     public boolean stopped;
@@ -173,6 +178,7 @@ public final class ComposeLabels {
       dependsOn = split(labels.path(DEPENDS_ON).textValue());
       onlyStarted = split(labels.path(ONLY_STARTED).textValue());
       optional = split(labels.path(OPTIONAL).textValue());
+      restartsWith = split(labels.path(RESTARTS_WITH).textValue());
       emulated = labels.has(EMULATED);
       awaited = split(labels.path(AWAITED).textValue());
       stopped = labels.has(STOPPED);
@@ -202,6 +208,7 @@ public final class ComposeLabels {
       label.accept(DEPENDS_ON, String.join(",", dependsOn));
       label.accept(ONLY_STARTED, String.join(",", onlyStarted));
       label.accept(OPTIONAL, String.join(",", optional));
+      label.accept(RESTARTS_WITH, String.join(",", restartsWith));
       label.accept(EMULATED, emulated);
       label.accept(AWAITED, String.join(",", awaited));
       label.accept(STOPPED, stopped);
@@ -302,6 +309,12 @@ public final class ComposeLabels {
   /** The value of {@link #STOPPED_FOR}. */
   public static @Nullable String stoppedFor(Services.ServiceSpec spec) {
     return ofService(spec, STOPPED_FOR);
+  }
+
+  /** Why a service with the label {@link #STOPPED_FOR} may not start with its old version. */
+  public static String whyStoppedFor(Services.ServiceSpec spec) {
+    return "a deploy has stopped %1$s for the job %2$s, which may have migrated its data: deploy again; or, if the data is unchanged, first run `meshctl service update --label-rm %3$s %1$s`"
+        .formatted(spec.name(), stoppedFor(spec), STOPPED_FOR);
   }
 
   /** Whether the spec has the label {@link #STOPPED}. */

@@ -28,6 +28,7 @@ class ComposeLabelFormatsTest {
         "meshd.compose.depends-on": "s_a,s_b",
         "meshd.compose.depends-on.started": "s_a",
         "meshd.compose.depends-on.optional": "s_b",
+        "meshd.compose.depends-on.restart": "s_a",
         "meshd.compose.emulated": "true",
         "meshd.stack.awaited": "s_c,s_d",
         "meshd.stack.stopped": "true",

@@ -87,9 +87,7 @@ record ServiceUpdates(
     } else if (ComposeLabels.stoppedFor(service.spec()) != null) {
       // The previous spec lacks the label, so an older version would start.
       throw ClusterAccess.refused(
-          Outcome.Reason.FAILED_PRECONDITION,
-          "a deploy has stopped %1$s for a job, which may have migrated its data: deploy again; or, if the data is unchanged, first run `meshctl service update --label-rm %2$s %1$s`"
-              .formatted(service.name(), ComposeLabels.STOPPED_FOR));
+          Outcome.Reason.FAILED_PRECONDITION, ComposeLabels.whyStoppedFor(service.spec()));
     } else {
       // The previous spec may have labels that an earlier meshd stored without reading them.
       spec =

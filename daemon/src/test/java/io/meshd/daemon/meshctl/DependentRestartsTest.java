@@ -1,0 +1,125 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** {@code depends_on} with {@code restart: true}, in deploys and rollbacks. */
+class DependentRestartsTest extends ComposeOnSimulation {
+  private final Map<String, List<String>> tasks = new HashMap<>();
+
+  private static String project(String db) {
+    return """
+        db: {command: [%s]}
+        app: {depends_on: {db: {condition: service_healthy, restart: true}}}
+        other: {depends_on: {db: {}}}
+        proxy: {depends_on: {app: {restart: true}}}
+        """
+        .formatted(db);
+  }
+
+  /** The dependents whose running tasks have changed since the last call. */
+  private String restarted() {
+    return Stream.of("app", "other", "proxy")
+        .filter(name -> !running("s_" + name).equals(tasks.put(name, running("s_" + name))))
+        .collect(Collectors.joining(" "));
+  }
+
+  private void givenProject() {
+    compose(project("v1")).orFail();
+    assertEquals("app other proxy", restarted());
+  }
+
+  @Test
+  void deployRestartsOnlyTheDirectDependentsThatAskAndOnlyOnce() {
+    givenProject();
+    compose(project("v1")).orFail();
+    assertEquals("", restarted());
+    compose(project("v2")).orFail();
+    assertEquals("app", restarted());
+    compose(project("v2")).orFail();
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void repeatedDeployRestartsTheDependentThatTheFirstDidNotReach() {
+    givenProject();
+    compose(project("start=60s"), "--timeout 20s").assertFails("s_app");
+    pass(100);
+    assertEquals("", restarted());
+    compose(project("start=60s")).orFail();
+    assertEquals("app", restarted());
+    compose(project("start=60s")).orFail();
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void stopAndStartOfTheDependencyLeaveNoRestartDue() {
+    givenProject();
+    compose(project("v2")).orFail();
+    assertEquals("app", restarted());
+    meshctl("stack stop s db");
+    meshctl("stack start s db");
+    meshctl("service update --force s_db");
+    compose(project("v2")).orFail();
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void rollbackRestartsTheDependentOnceAfterItsDependencyIsReady() {
+    compose(project("start=60s")).orFail();
+    compose(project("v2")).orFail();
+    assertEquals("app other proxy", restarted());
+    run("stack rollback --dry-run s").assertPrints("Would restart service s_app");
+    after(30, () -> assertEquals("", restarted()));
+    run("stack rollback s").assertPrints("Restarting service s_app");
+    assertEquals("app", restarted());
+    meshctl("stack rollback s");
+    compose(project("start=60s")).orFail();
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void repeatedRollbackRestartsTheDependentThatTheFirstDidNotReach() {
+    compose(project("start=60s")).orFail();
+    compose(project("v2")).orFail();
+    run("stack rollback --timeout 20s s").assertFails("s_app");
+    assertEquals("app other proxy", restarted());
+    meshctl("stack rollback s");
+    assertEquals("app", restarted());
+  }
+
+  @Test
+  void rollbackOfAFailedDeployRestartsTheDependentThatItHadHeldBack() {
+    givenProject();
+    compose(project("rejected"), "--rollback-on-failure").assertFails("rolled back: s_db");
+    assertEquals("app", restarted());
+  }
+
+  @Test
+  void rollbackRestartsADependentWhoseOwnChangeKeepsItsTasks() {
+    givenProject();
+    compose(project("v2").replace("app: {depends", "app: {deploy: {labels: {a: b}}, depends"))
+        .orFail();
+    assertEquals("app", restarted());
+    meshctl("stack rollback s");
+    assertEquals("app", restarted());
+    assertEquals("", spec("s_app").at("/Labels/a").asText());
+    meshctl("stack rollback s");
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void rollbackDoesNotStartAStoppedDependent() {
+    givenProject();
+    compose(project("v2")).orFail();
+    meshctl("stack stop s app");
+    meshctl("stack rollback s");
+    assertEquals(List.of(), running("s_app"));
+  }
+}
