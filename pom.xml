@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.meshd</groupId>
   <artifactId>meshd-parent</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <packaging>pom</packaging>
   <name>meshd</name>
   <description>Overlay networks, service names and a routing mesh for containers, in userspace</description>
@@ -24,7 +24,7 @@
 
   <properties>
     <!-- The time of every file in what is built, so that it is built alike by everybody (reproducible-builds.org). -->
-    <project.build.outputTimestamp>2027-01-05T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
     <netty.version>4.2.22.Final</netty.version>

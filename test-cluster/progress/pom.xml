@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.meshd</groupId>
     <artifactId>meshd-parent</artifactId>
-    <version>0.9.0</version>
+    <version>0.10.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>meshd-test-progress</artifactId>
