@@ -7,6 +7,7 @@ import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.engine.TaskContainers;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,6 +18,7 @@ import java.util.List;
  */
 final class TaskSidecars implements AutoCloseable {
   private final Engine engine;
+  private final Instant daemonStart = Instant.now();
   private final ControlLoop loop =
       new ControlLoop(
               "task-sidecars", "start the containers that were waiting for a task", this::startDue)
@@ -51,8 +53,11 @@ final class TaskSidecars implements AutoCloseable {
       for (JsonNode sidecar : MissedStarts.exited(engine, MissedStarts::lacksOwner)) {
         List<JsonNode> owners = owners(sidecar);
         if (owners.stream().anyMatch(TaskContainers::isTask)) {
-          boolean due = owners.stream().allMatch(owner -> owner.at("/State/Running").asBoolean());
-          anyLeft |= !(due && MissedStarts.start(engine, sidecar));
+          if (!owners.stream().allMatch(owner -> owner.at("/State/Running").asBoolean())) {
+            anyLeft = true;
+          } else if (owners.stream().anyMatch(this::hasJustStarted)) {
+            anyLeft |= !MissedStarts.start(engine, sidecar);
+          }
         }
       }
       waiting = anyLeft;
@@ -61,6 +66,11 @@ final class TaskSidecars implements AutoCloseable {
     } catch (ApiException e) {
       throw new IOException(e.getMessage(), e);
     }
+  }
+
+  /** A restart of meshd alone must not start a sidecar that has long been stopped. */
+  private boolean hasJustStarted(JsonNode owner) {
+    return Instant.parse(owner.at("/State/StartedAt").asText()).isAfter(daemonStart);
   }
 
   private List<JsonNode> owners(JsonNode sidecar) throws IOException {
