@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -217,6 +219,10 @@ public record SlotHold(
           ? null
           : new SlotHold(Reason.SEVERAL_HOMES, true, homes, volumes, null);
     }
+    List<VolumeHome> rivals = isNew ? oldCopyRivals(cluster, service, slot, volumes) : List.of();
+    if (!rivals.isEmpty()) {
+      return new SlotHold(Reason.SEVERAL_HOMES, true, rivals, volumes, null);
+    }
     if (SlotSource.areSecondary(service, volumes)) {
       return cluster.hasUnplacedWriter(service, slot, volumes)
           ? new SlotHold(Reason.WRITER_FIRST, true, List.of(), volumes, null)
@@ -229,6 +235,26 @@ public record SlotHold(
             ? onNode(state, service, readers.getFirst(), volumes, false, tasks, now)
             : null;
     return beside != null && beside.reason == Reason.AT_HOME ? beside : null;
+  }
+
+  /** The allowed nodes from which these volumes were moved, with those that have them now. */
+  private static List<VolumeHome> oldCopyRivals(
+      VolumeWriters cluster, ServiceRecord service, long slot, List<SlotSource> volumes) {
+    ClusterState state = cluster.state();
+    Map<String, VolumeHome> rivals = new TreeMap<>();
+    if (cluster.homesOf(service, slot, volumes).isEmpty()) {
+      return List.of();
+    }
+    for (NodeRecord node : state.presentNodes()) {
+      VolumeHome old = VolumeHome.on(node.id(), node.hostname());
+      if (!isExcluded(state, service, old)) {
+        volumes.stream()
+            .flatMap(volume -> cluster.takenFrom(service, slot, volume, node).stream())
+            .flatMap(present -> Stream.of(old, present))
+            .forEach(home -> rivals.putIfAbsent(home.key(state), home));
+      }
+    }
+    return List.copyOf(rivals.values());
   }
 
   private static SlotHold onNode(

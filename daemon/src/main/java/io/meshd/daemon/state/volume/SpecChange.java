@@ -49,6 +49,10 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
         return "%s would stop for a task that cannot start: it would be %s"
             .formatted(name, WaitingSlot.of(writers, next, slot, after, null).text());
       }
+      String oldCopy = oldCopyRefusal(writers, next, slot, after);
+      if (oldCopy != null) {
+        return oldCopy;
+      }
       if (after.reason() == before.reason()) {
         continue;
       }
@@ -70,6 +74,36 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
                 after.describeSources(state, next, slot),
                 WaitingSlot.howToMove(state, next, slot, after),
                 DisposableData.KEY);
+      }
+    }
+    return null;
+  }
+
+  /** A slot must not begin to mount a volume on a node from which another service has moved it. */
+  private @Nullable String oldCopyRefusal(
+      VolumeWriters writers, ServiceRecord next, long slot, SlotHold after) {
+    NodeRecord node = after.requiredNode(state);
+    if (node == null) {
+      return null;
+    }
+    List<String> mounted =
+        SlotSource.of(old, slot, null).stream().map(one -> one.nameOn(old, slot, null)).toList();
+    for (SlotSource source : SlotSource.of(next, slot, old.homes().get(slot))) {
+      String volume = source.nameOn(next, slot, null);
+      List<VolumeHome> present =
+          source.own() && !mounted.contains(volume)
+              ? writers.takenFrom(next, slot, source, node)
+              : List.of();
+      if (!present.isEmpty()) {
+        String name = old.name() + "." + slot;
+        String target = present.getFirst().hostname(state);
+        // Only a slot with sources can be moved.
+        String step =
+            mounted.isEmpty()
+                ? "remove %s and create it again with that volume".formatted(old.name())
+                : "first run `meshctl service move %s %s`".formatted(name, target);
+        return "%s would get an old or empty copy of volume %s on %s, because another service has moved that volume to %s: %s, or move that service back"
+            .formatted(name, volume, node.hostname(), target, step);
       }
     }
     return null;

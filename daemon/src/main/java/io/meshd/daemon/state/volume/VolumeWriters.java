@@ -192,6 +192,21 @@ public final class VolumeWriters {
     return others.isEmpty() ? others : Stream.concat(Stream.of(recorded), others.stream()).toList();
   }
 
+  /**
+   * The homes to which other services have taken that volume from the node, whose own copy is then
+   * old or gone. Empty if a service goes on writing to that copy.
+   */
+  List<VolumeHome> takenFrom(ServiceRecord service, long slot, SlotSource source, NodeRecord node) {
+    String volume = source.nameOn(service, slot, null);
+    return source.kind().isNamedVolume()
+            && hasOldCopy(service, volume, node)
+            && writersOn(service, volume, node).allMatch(one -> ServiceSpecs.job(one.spec()))
+        ? homesOf(service, slot, List.of(source)).stream()
+            .filter(home -> !home.key(state).equals(node.id()))
+            .toList()
+        : List.of();
+  }
+
   /** The volumes of which that home has only the copy that another service has left. */
   private List<SlotSource> superseded(
       ServiceRecord service, long slot, VolumeHome home, List<SlotSource> sources) {

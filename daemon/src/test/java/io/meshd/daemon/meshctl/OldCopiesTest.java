@@ -1,0 +1,113 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.daemon.state.SlotMove;
+import io.meshd.daemon.state.format.Command;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** No other service begins to use the copy of a volume that a move has left on a node. */
+class OldCopiesTest extends MeshctlOnSimulation {
+  private static final String ROWS = "src=rows,dst=/rows";
+  private static final String UPDATE = "service update --no-resolve-image --replicas 1 ";
+  private static final String ON_HOST2 = "0/1/0";
+  private static final String ON_HOST3 = "0/0/1";
+
+  private void givenOnHost2(String name, String flags) {
+    meshctl("node update --availability pause host1");
+    meshctl("node update --availability pause host3");
+    givenService(name, flags, "v1");
+    meshctl("node update --availability active host1");
+    meshctl("node update --availability active host3");
+  }
+
+  private void moveDatabaseToHost3(Runnable duringCopy) {
+    String id = machine.service("db").id();
+    String at = simulation.at();
+    SlotMove move = new SlotMove(at, "n2", "n3", List.of("rows"), SlotMove.Phase.COPYING, at);
+    machine.done(new Command.BeginMove(at, id, 1, move));
+    pass(30);
+    duringCopy.run();
+    machine.done(new Command.EndMove(simulation.at(), id, 1, move.id(), false));
+    pass(30);
+    assertEquals(ON_HOST3, spread("db"));
+  }
+
+  private void createOnHost2(String name, String mount) {
+    meshctl(
+        "service create -d --no-resolve-image --name %s --constraint node.hostname==host2 --mount %s other v1"
+            .formatted(name, mount));
+    pass(30);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ROWS, ROWS + ",readonly"})
+  void heldServiceCannotAddTheVolumeUntilItHasMovedToo(String mount) {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--mount src=files,dst=/files");
+    moveDatabaseToHost3(() -> {});
+
+    run(UPDATE + "--mount-add " + mount + " app")
+        .assertFails("copy of volume rows on host2", "`meshctl service move app.1 host3`");
+    meshctl("service move --no-copy app host3");
+    meshctl(UPDATE + "--mount-add " + mount + " app");
+    assertEquals(ON_HOST3, spread("app"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ROWS, ROWS + ",readonly"})
+  void rollbackCannotMountTheVolumeThatHasMovedSince(String mount) {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--mount " + mount);
+    meshctl(UPDATE + "--mount-rm /rows app");
+    moveDatabaseToHost3(() -> {});
+
+    run("service rollback app")
+        .assertFails("copy of volume rows on host2", "remove app and create");
+    meshctl("service rm app");
+    meshctl("service create -d --no-resolve-image --name app --mount %s other v1".formatted(mount));
+    pass(30);
+    if (mount.equals(ROWS)) {
+      // A writer has had its own data on host2, so a person chooses.
+      assertEquals(List.of(), running("app"));
+      meshctl("service move --no-copy app host3");
+    }
+    assertEquals(ON_HOST3, spread("app"));
+  }
+
+  @Test
+  void serviceThatIsCreatedForTheOldNodeDuringTheMoveWaitsForAChoice() {
+    givenOnHost2("db", "--mount " + ROWS);
+    moveDatabaseToHost3(() -> createOnHost2("worker", ROWS));
+
+    assertEquals(List.of(), running("worker"));
+    String tasks = meshctl("service ps --no-trunc worker");
+    assertTrue(tasks.contains("a choice between the nodes host2, host3"), tasks);
+  }
+
+  @Test
+  void personCanAcceptTheOldCopyForANewServiceAndThenForOthers() {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--mount src=files,dst=/files");
+    moveDatabaseToHost3(() -> {});
+    createOnHost2("staging", ROWS);
+    assertEquals(List.of(), running("staging"));
+
+    meshctl("service move --no-copy staging host2");
+    meshctl("service update --force staging");
+    meshctl(UPDATE + "--mount-add " + ROWS + " app");
+    assertEquals(List.of(ON_HOST2, ON_HOST2), List.of(spread("staging"), spread("app")));
+  }
+
+  @Test
+  void volumeOfTheSameNameOnAnUnrelatedNodeIsNoOldCopy() {
+    givenOnHost2("db", "--mount " + ROWS);
+    moveDatabaseToHost3(() -> {});
+    givenService("other", "--constraint node.hostname==host1 --mount " + ROWS, "v1");
+    assertEquals("1/0/0", spread("other"));
+  }
+}
