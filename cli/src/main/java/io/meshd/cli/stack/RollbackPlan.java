@@ -7,6 +7,7 @@ import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.SourceKind;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.ComposeLabels;
@@ -16,6 +17,7 @@ import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.http.VersionedChange;
 import io.meshd.cli.stack.plan.DependentRestarts;
 import io.meshd.cli.stack.plan.DeployPlan;
+import io.meshd.cli.stack.plan.NodeVersions;
 import io.meshd.cli.stack.plan.PlanCheck;
 import io.meshd.cli.stack.plan.StartCondition;
 import java.util.Comparator;
@@ -25,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** The updates that undo a deploy, in the order of the restored specs. */
@@ -39,8 +41,11 @@ final class RollbackPlan implements DeployPlan {
   /** By name, in the order in which they are sent. */
   private final Map<String, Step> steps = new LinkedHashMap<>();
 
-  /** The services that keep their containers' settings, but restart with a restored dependency. */
-  private final Set<String> restarts = new TreeSet<>();
+  /** The running tasks of the services that only restart with a restored dependency, by name. */
+  private final Map<String, List<Tasks.Task>> restarts = new TreeMap<>();
+
+  /** The managers of meshd 0.9, if a step would depend on their knowledge of the volumes. */
+  private final List<String> oldManagers;
 
   private final Map<String, Map<String, StartCondition>> dependencies = new LinkedHashMap<>();
   private final PlanCheck check;
@@ -80,6 +85,21 @@ final class RollbackPlan implements DeployPlan {
       return deploy().undo() != null;
     }
 
+    /** A leader of 0.9 does not know whether a move has left that source on another node. */
+    boolean restoresSourceUnchecked() {
+      return needsUpdate()
+          && !hasUndoPoint()
+          && !dataSources(service.spec()).containsAll(dataSources(spec));
+    }
+
+    private static List<String> dataSources(Services.ServiceSpec spec) {
+      return Stream.ofNullable(spec.taskTemplate().containerSpec().mounts())
+          .flatMap(List::stream)
+          .filter(SourceKind::writesData)
+          .map(mount -> String.valueOf(mount.source()))
+          .toList();
+    }
+
     /** A leader of 0.9 restores the previous spec without the label that keeps it stopped. */
     boolean couldStartAfterJob() {
       return needsUpdate() && !hasUndoPoint() && ComposeLabels.stoppedFor(service.spec()) != null;
@@ -117,11 +137,16 @@ final class RollbackPlan implements DeployPlan {
                             Json.MAPPER.valueToTree(step.spec())))
                 .toList());
     findRestarts(choice);
+    // No slot has moved between a failed deploy and its automatic rollback.
+    oldManagers =
+        !choice.protectsData && all.stream().anyMatch(Step::restoresSourceUnchecked)
+            ? NodeVersions.older(api, NodeVersions.STOPPED_STACKS, Set.of())
+            : List.of();
     StartConditions conditions =
         new StartConditions(order, name -> !dependencies.containsKey(name));
     Stream.concat(
             steps.values().stream().filter(step -> !step.isStopped()).map(Step::name),
-            restarts.stream())
+            restarts.keySet().stream())
         .distinct()
         .sorted(Comparator.comparingInt(name -> order.needs(name).size()))
         .forEachOrdered(name -> dependencies.put(name, conditions.of(name)));
@@ -132,19 +157,29 @@ final class RollbackPlan implements DeployPlan {
     for (Services.Service service : stack.all().values()) {
       String name = service.spec().name();
       List<Tasks.Task> running = DependentRestarts.running(service.id(), tasks);
-      if (!running.isEmpty()
-          && !choice.leftNames.contains(name)
-          && !replaces(name)
-          && ComposeLabels.names(service.spec(), ComposeLabels.RESTARTS_WITH).stream()
-              .map(steps::get)
-              .filter(target -> target != null && !target.isStopped())
-              .anyMatch(
-                  target ->
-                      check.replacesTasks(subject(target.name()))
-                          || DependentRestarts.isDue(target.service(), running))) {
-        restarts.add(name);
+      boolean due =
+          DependentRestarts.isDue(service.spec(), running)
+              || ComposeLabels.names(service.spec(), ComposeLabels.RESTARTS_WITH).stream()
+                  .map(steps::get)
+                  .filter(target -> target != null && !target.isStopped())
+                  .anyMatch(target -> check.changesTasks(subject(target.name())));
+      if (due && !running.isEmpty() && !choice.notRestarted.contains(name) && !replaces(name)) {
+        restarts.put(name, running);
       }
     }
+  }
+
+  /**
+   * A label would replace the previous spec, which is all that a step without an undo point has.
+   */
+  private void markRestarts() {
+    restarts.forEach(
+        (name, running) -> {
+          Step step = steps.get(name);
+          if ((step == null || step.hasUndoPoint()) && DependentRestarts.mayMark(stack.get(name))) {
+            stack.change(name, spec -> DependentRestarts.mark(spec, running));
+          }
+        });
   }
 
   private static String subject(String name) {
@@ -161,7 +196,14 @@ final class RollbackPlan implements DeployPlan {
                     subject(step.name())
                         + ": "
                         + ComposeLabels.whyStoppedFor(step.service().spec()));
-    return Stream.concat(check.errors().stream(), ofStopped).toList();
+    Stream<String> ofSources =
+        steps.values().stream()
+            .filter(step -> !oldManagers.isEmpty() && step.restoresSourceUnchecked())
+            .map(
+                step ->
+                    "%s: it would mount an earlier volume or directory, and meshd 0.9 cannot tell whether a move has left that on another node: upgrade meshd on %s; or, if the service has not moved, deploy the older file"
+                        .formatted(subject(step.name()), String.join(", ", oldManagers)));
+    return Stream.of(check.errors().stream(), ofStopped, ofSources).flatMap(one -> one).toList();
   }
 
   boolean refuses(Step step) {
@@ -187,7 +229,7 @@ final class RollbackPlan implements DeployPlan {
         session.out().println("  after " + String.join(", ", targets.keySet()));
       }
     }
-    restarts.forEach(name -> session.out().println("Would restart service " + name));
+    restarts.keySet().forEach(name -> session.out().println("Would restart service " + name));
     session.out().println("Nothing was changed");
   }
 
@@ -195,6 +237,7 @@ final class RollbackPlan implements DeployPlan {
   @Override
   public void prepare() {
     jobs.cancelWaiting();
+    markRestarts();
     for (Step step : steps.values()) {
       if (step.isStopped()) {
         session.out().println(send(step.name(), ""));
@@ -209,19 +252,20 @@ final class RollbackPlan implements DeployPlan {
 
   @Override
   public boolean replaces(String name) {
-    return restarts.contains(name) || check.replacesTasks(subject(name));
+    return restarts.containsKey(name) || check.replacesTasks(subject(name));
   }
 
   @Override
   public String send(String name, String deploy) {
     Step step = steps.get(name);
-    if (!restarts.contains(name)) {
+    if (!restarts.containsKey(name)) {
       return restore(Objects.requireNonNull(step));
     }
     String restored = step != null && step.needsUpdate() ? restore(step) + "\n" : "";
     stack.change(
         name,
         spec -> {
+          spec.withObject("/Labels").remove(ComposeLabels.RESTART_DUE);
           ObjectNode task = spec.withObject("/TaskTemplate");
           task.put("ForceUpdate", task.path("ForceUpdate").asLong() + 1);
         });

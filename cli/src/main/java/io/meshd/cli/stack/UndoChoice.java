@@ -24,8 +24,8 @@ final class UndoChoice {
   /** A line for each service that keeps its spec, with the reason. */
   final List<String> left = new ArrayList<>();
 
-  /** The names of those services. */
-  final List<String> leftNames = new ArrayList<>();
+  /** The names of those among them that do not even restart with a restored dependency. */
+  final List<String> notRestarted = new ArrayList<>();
 
   /** The names of those among them that somebody has edited. */
   final List<String> edited = new ArrayList<>();
@@ -39,7 +39,8 @@ final class UndoChoice {
   /** The names of the jobs whose runs the deploy has started. Other names are ignored. */
   final List<String> jobs = new ArrayList<>();
 
-  private final boolean protectsData;
+  /** True for the rollback that follows a failed deploy. */
+  final boolean protectsData;
 
   /** {@code protectsData}: whether a service stays if its new image may have written data. */
   UndoChoice(boolean protectsData) {
@@ -58,6 +59,7 @@ final class UndoChoice {
       jobs.add(name);
     }
     if (service.jobStatus() != null || once) {
+      notRestarted.add(name);
       leave(name, "a rollback would run it again");
     } else if (undo.since() == Since.EDITED) {
       edited.add(name);
@@ -87,7 +89,9 @@ final class UndoChoice {
   }
 
   void leave(String name, String reason) {
-    leftNames.add(name);
+    if (protectsData) {
+      notRestarted.add(name); // it may be the one that has failed
+    }
     left.add("Service %s stays as it is: %s".formatted(name, reason));
   }
 

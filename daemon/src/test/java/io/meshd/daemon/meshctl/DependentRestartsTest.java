@@ -71,6 +71,69 @@ class DependentRestartsTest extends ComposeOnSimulation {
   }
 
   @Test
+  void restartInTheMiddleOfAChainLeavesNoOtherDue() {
+    givenProject();
+    String app = "app: {command: [v2], depends";
+    compose(project("v1").replace("app: {depends", app)).orFail();
+    assertEquals("app proxy", restarted());
+    compose(project("v2").replace("app: {depends", app)).orFail();
+    assertEquals("app", restarted());
+    compose(project("v2").replace("app: {depends", app)).assertPrints("s_proxy is unchanged");
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void dueRestartOutlastsOtherChangesOfTheDependency() {
+    givenProject();
+    compose(project("start=60s"), "--timeout 20s").assertFails("s_app");
+    pass(100);
+    meshctl("service update --force s_db");
+    meshctl("stack stop s db");
+    meshctl("stack start s db");
+    compose(project("start=60s")).orFail();
+    assertEquals("app", restarted());
+  }
+
+  @Test
+  void restartByHandSettlesADueRestart() {
+    givenProject();
+    compose(project("start=60s"), "--timeout 20s").assertFails("s_app");
+    pass(100);
+    meshctl("service update --force s_app");
+    assertEquals("app", restarted());
+    compose(project("start=60s")).orFail();
+    assertEquals("", restarted());
+  }
+
+  @Test
+  void newLimitOfTheDependencyRestartsTheDependent() {
+    givenProject();
+    String limited = project("v1").replace("db: {command", "db: {mem_limit: '67108864', command");
+    compose(limited, "--dry-run").assertPrints("Would restart service s_app");
+    compose(limited).orFail();
+    assertEquals("app", restarted());
+  }
+
+  @Test
+  void restartKeepsTheDependentsPreviousSpec() {
+    givenProject();
+    String app = "app: {command: [v2], depends";
+    compose(project("v1").replace("app: {depends", app)).orFail();
+    compose(project("v2").replace("app: {depends", app)).orFail();
+    meshctl("service rollback s_app");
+    assertEquals(spec("s_other").findPath("Args"), spec("s_app").findPath("Args"));
+  }
+
+  @Test
+  void rollbackRestartsADependentThatTheDeployHasCreated() {
+    compose("db: {command: [v1]}").orFail();
+    compose(project("v2")).orFail();
+    assertEquals("app other proxy", restarted());
+    meshctl("stack rollback s");
+    assertEquals("app", restarted());
+  }
+
+  @Test
   void rollbackRestartsTheDependentOnceAfterItsDependencyIsReady() {
     compose(project("start=60s")).orFail();
     compose(project("v2")).orFail();
@@ -121,5 +184,9 @@ class DependentRestartsTest extends ComposeOnSimulation {
     meshctl("stack stop s app");
     meshctl("stack rollback s");
     assertEquals(List.of(), running("s_app"));
+    meshctl("stack start s app");
+    assertEquals("app", restarted());
+    compose(project("v1")).orFail();
+    assertEquals("", restarted());
   }
 }

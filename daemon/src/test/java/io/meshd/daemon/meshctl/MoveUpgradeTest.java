@@ -76,6 +76,17 @@ class MoveUpgradeTest extends MeshctlOnSimulation {
   }
 
   @Test
+  void stackRollbackToAnEarlierVolumeWaitsForTheManagersUpgrade() {
+    String db =
+        "db: {Script: v1, TaskTemplate: {ContainerSpec: {Mounts: [{Type: volume, Source: %s, Target: /rows}]}}}";
+    givenStack(db.formatted("old"));
+    deploy(db.formatted("new")).orFail();
+    run("stack rollback s").assertFails("earlier volume", "upgrade meshd on host1");
+    upgrade(1, 2, 3);
+    meshctl("stack rollback s");
+  }
+
+  @Test
   void volumeThatAnEarlierMoveHasLeftIsNotCreatedEmpty() {
     givenDatabaseOnHost2();
     changeVolume();

@@ -338,7 +338,9 @@ public final class ComposePlan implements DeployPlan {
     payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
     tasks = ExistingStack.tasksOf(stack.api(), stack.name());
     for (PlannedService service : oneOff ? List.<PlannedService>of() : inStartOrder()) {
-      service.missedRestart = ServiceSender.hasMissedRestart(service, tasks);
+      service.restartDue =
+          ServiceSender.hasMissedRestart(service, tasks)
+              || service.restartsWith().anyMatch(this::changesContainers);
       calls.add(
           new DryRuns.Call(
               service.deployed.isMissingNode()
@@ -350,6 +352,15 @@ public final class ComposePlan implements DeployPlan {
     check = new PlanCheck(stack.api(), calls);
     check.errors().forEach(report::refuse);
     check.warnings().forEach(report::warn);
+    for (PlannedService service : services.values()) {
+      service.restartDue |= service.restartsWith().anyMatch(this::changesContainers);
+    }
+  }
+
+  /** Not a mere restart. Until the manager was asked, only the container's own settings count. */
+  private boolean changesContainers(PlannedService service) {
+    return ServiceSender.differs(service, service.deployed)
+        || (check != null && !service.isJob() && check.changesTasks("services." + service.key));
   }
 
   /** The project's node if {@code --accept-data} concerns the service; otherwise null. */
@@ -401,7 +412,11 @@ public final class ComposePlan implements DeployPlan {
       if (service.deployed.isMissingNode() || service.changesMode()) {
         new PlanText(out).describe(service);
       } else {
-        checked.printUpdate(out, "services." + service.key, service.name, service.isJob());
+        String id = "services." + service.key;
+        checked.printUpdate(out, id, service.name, service.isJob());
+        if (service.restartDue && !service.isJob() && !checked.replacesTasks(id)) {
+          out.println("Would restart service " + service.name);
+        }
       }
     }
     if (options.prune()) {
@@ -487,7 +502,8 @@ public final class ComposePlan implements DeployPlan {
     return service.changesMode()
         || (now != null
             ? ServiceSender.differs(service, now)
-            : Objects.requireNonNull(check).replacesTasks("services." + service.key));
+            : service.restartDue
+                || Objects.requireNonNull(check).replacesTasks("services." + service.key));
   }
 
   @Override
@@ -514,7 +530,17 @@ public final class ComposePlan implements DeployPlan {
     }
     PlanCheck checked = Objects.requireNonNull(check);
     ServiceSender sender = new ServiceSender(stack, images);
+    for (PlannedService other : services.values()) {
+      if (other.restartsWith().anyMatch(service::equals)
+          && changesContainers(service)
+          && !other.isJob()
+          && !other.changesMode()
+          && !other.isConverted()) {
+        sender.markForRestart(other, deploy);
+      }
+    }
     if (accepted == null
+        && !service.restartDue
         && checked.changesNothing("services." + service.key)
         && session.clock().nanoTime() - readNanos < FRESH.toNanos()) {
       Optional<String> line = sender.sendUnchanged(service, tasks, deploy);

@@ -69,8 +69,8 @@ final class PlannedService {
   /** Whether another service waits for its completion, which makes it a job. */
   boolean mustComplete;
 
-  /** Whether an earlier command has changed a dependency that restarts it, but not restarted it. */
-  boolean missedRestart;
+  /** Whether it restarts because this or an earlier command changes one of its dependencies. */
+  boolean restartDue;
 
   /** {@code restart}: whether a change of the target also replaces this service's tasks. */
   record Dependency(PlannedService target, StartCondition condition, boolean restart) {}
@@ -183,6 +183,11 @@ final class PlannedService {
       dependencies.forEach(one -> one.target().addAfterDependencies(ordered));
       ordered.add(this);
     }
+  }
+
+  /** The dependencies whose change restarts it. */
+  Stream<PlannedService> restartsWith() {
+    return dependencies.stream().filter(Dependency::restart).map(Dependency::target);
   }
 
   boolean uses(PlannedService other) {

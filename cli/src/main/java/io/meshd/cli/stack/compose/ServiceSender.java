@@ -163,7 +163,7 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
     Optional<String> stopped = stoppedRun(tasks);
     boolean restart =
         (stopped.isEmpty() && tasks.stream().noneMatch(ExistingStack::isLive))
-            || restartsWithDependency(service);
+            || service.restartDue;
     String run = stopped.orElse(ComposeLabels.of(now.path("Spec")).start);
     ComposeLabels.add(spec, labels -> labels.start = run);
     if (restart || (!service.isConverted() && differs(service, now))) {
@@ -183,27 +183,36 @@ record ServiceSender(ExistingStack stack, ProjectImages images) {
 
   /** Whether the deploy gives a deployed service other containers. */
   static boolean replacesTasks(PlannedService service) {
-    return differs(service, service.deployed) || restartsWithDependency(service);
+    return differs(service, service.deployed) || service.restartDue;
   }
 
-  private static boolean restartsWithDependency(PlannedService service) {
-    return service.missedRestart
-        || service.dependencies.stream()
-            .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
-  }
-
-  /** See {@link PlannedService#missedRestart}. {@code ofStack}: the tasks of all services. */
+  /** Whether an earlier command has left a restart due. {@code ofStack}: all services' tasks. */
   static boolean hasMissedRestart(PlannedService service, List<Tasks.Task> ofStack) {
-    String id = service.deployed.path("ID").asText();
-    return service.dependencies.stream()
-        .filter(one -> one.restart() && service.oldLabels.restartsWith.contains(one.target().name))
-        .map(one -> one.target().deployed)
-        .filter(target -> !target.isMissingNode())
-        .anyMatch(
-            target ->
-                DependentRestarts.isDue(
-                    ApiClient.convert(target, Services.Service.class),
-                    DependentRestarts.running(id, ofStack)));
+    return !service.oldLabels.restartDue.isEmpty()
+        && DependentRestarts.isDue(
+            ApiClient.convert(service.deployed.path("Spec"), Services.ServiceSpec.class),
+            DependentRestarts.running(service.deployed.path("ID").asText(), ofStack));
+  }
+
+  /** Stores that the service has to restart, before its dependency changes. */
+  void markForRestart(PlannedService service, String deploy) {
+    var _ =
+        VersionedChange.make(
+            () -> {
+              JsonNode now = stack.readAgain(service.name);
+              if (now == null
+                  || !DependentRestarts.mayMark(ApiClient.convert(now, Services.Service.class))) {
+                return service;
+              }
+              JsonNode spec = now.path("Spec").deepCopy();
+              DependentRestarts.mark(
+                  spec, DependentRestarts.running(now.path("ID").asText(), stack.tasks(now)));
+              if (!spec.equals(now.path("Spec"))) {
+                String path = ExistingStack.updatePath(Paths.SERVICES, now);
+                stack.api().call("POST", DeployPlan.inDeploy(path, deploy), spec);
+              }
+              return service;
+            });
   }
 
   private void convert(PlannedService service, JsonNode now) {

@@ -1,15 +1,18 @@
 package io.meshd.cli.stack.plan;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.settings.ComposeLabels;
 import io.meshd.cli.format.HumanText;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 
 /**
- * Finds the restarts that {@code depends_on} with {@code restart: true} still needs, because a
- * command has changed the target and ended before it reached the dependent.
+ * Remembers the restarts that {@code depends_on} with {@code restart: true} asks for. A command
+ * gives the dependent the label {@link ComposeLabels#RESTART_DUE} before it changes the dependency.
+ * If it ends between the two services, the next deploy or rollback makes up for the restart.
  */
 public final class DependentRestarts {
   private DependentRestarts() {}
@@ -22,21 +25,27 @@ public final class DependentRestarts {
         .toList();
   }
 
-  /**
-   * Whether the target's last update has changed its containers, and began after one of the
-   * dependent's {@link #running} tasks was created. A forced update does not count, so one restart
-   * causes no other.
-   */
-  public static boolean isDue(Services.Service target, List<Tasks.Task> ofDependent) {
-    Services.ServiceSpec previous = target.previousSpec();
-    Services.UpdateStatus update = target.updateStatus();
-    String began = update == null ? null : update.startedAt();
-    return previous != null
-        && began != null
-        && !Objects.equals(
-            previous.taskTemplate().containerSpec(), target.spec().taskTemplate().containerSpec())
-        && ofDependent.stream()
-            .anyMatch(
-                task -> HumanText.instant(task.createdAt()).isBefore(HumanText.instant(began)));
+  /** False during the service's own update, which a new label would disturb or resume. */
+  public static boolean mayMark(Services.Service service) {
+    Services.UpdateStatus update = service.updateStatus();
+    return update == null || update.state() == null || update.completedAt() != null;
+  }
+
+  /** Adds the label to a spec, unless no task is {@link #running}. */
+  public static void mark(JsonNode spec, List<Tasks.Task> running) {
+    running.stream()
+        .map(Tasks.Task::createdAt)
+        .max(Comparator.comparing(HumanText::instant))
+        .ifPresent(newest -> ComposeLabels.add(spec, labels -> labels.restartDue = newest));
+  }
+
+  /** Whether one of the tasks that ran when the service was marked is still {@link #running}. */
+  public static boolean isDue(Services.ServiceSpec spec, List<Tasks.Task> running) {
+    return ComposeLabels.names(spec, ComposeLabels.RESTART_DUE).stream()
+        .map(HumanText::instant)
+        .anyMatch(
+            newest ->
+                running.stream()
+                    .anyMatch(task -> !HumanText.instant(task.createdAt()).isAfter(newest)));
   }
 }

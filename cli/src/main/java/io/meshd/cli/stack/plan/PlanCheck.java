@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Lets the manager try the calls of a deploy on a copy of the state, and says what they would do.
  */
 public final class PlanCheck {
+  private static final String FORCE_UPDATE = "TaskTemplate.ForceUpdate";
+
   /** By the calls' IDs, which are also the subjects of their errors. */
   private final Map<String, DryRuns.Answer> answers = new LinkedHashMap<>();
 
@@ -69,6 +71,17 @@ public final class PlanCheck {
     return change(id).filter(DryRuns.Change::replacesTasks).isPresent();
   }
 
+  /** Like {@link #replacesTasks}, but false for an update that is only forced. */
+  public boolean changesTasks(String id) {
+    List<String> ofTasks =
+        change(id).stream()
+            .flatMap(change -> change.fields().stream())
+            .map(DryRuns.Field::path)
+            .filter(path -> path.startsWith("TaskTemplate."))
+            .toList();
+    return replacesTasks(id) && !ofTasks.equals(List.of(FORCE_UPDATE));
+  }
+
   /** Whether that call is an update that leaves the spec as it is. */
   public boolean changesNothing(String id) {
     return change(id).filter(change -> change.fields().isEmpty()).isPresent();
@@ -87,7 +100,7 @@ public final class PlanCheck {
   }
 
   private static boolean isOutsideRelease(DryRuns.Field field) {
-    return List.of("TaskTemplate.ForceUpdate", "Mode.Replicated.Replicas").contains(field.path())
+    return List.of(FORCE_UPDATE, "Mode.Replicated.Replicas").contains(field.path())
         || ComposeLabels.OUTSIDE_RELEASES.contains(field.path().replaceFirst("^Labels[.]", ""));
   }
 

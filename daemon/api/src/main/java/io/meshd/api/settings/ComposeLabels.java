@@ -54,6 +54,12 @@ public final class ComposeLabels {
   public static final String RESTARTS_WITH = "meshd.compose.depends-on.restart";
 
   /**
+   * On a service that has yet to restart for one of {@link #RESTARTS_WITH}: the creation time of
+   * its newest task at that moment. The label has no effect once those tasks are gone.
+   */
+  public static final String RESTART_DUE = "meshd.compose.restart-due";
+
+  /**
    * On a replicated service: the leader stops its tasks and starts none. The value is the job whose
    * migration needs that. No previous spec has this label, so no rollback stops a service.
    */
@@ -126,7 +132,15 @@ public final class ComposeLabels {
   /** The labels that are part of no release: they say how a service is stopped, started or sent. */
   public static final List<String> OUTSIDE_RELEASES =
       List.of(
-          STOPPED, STOPPED_FOR, START, DIRECTORY, AWAITED, OPTIONAL, ONLY_STARTED, RESTARTS_WITH);
+          STOPPED,
+          STOPPED_FOR,
+          START,
+          DIRECTORY,
+          AWAITED,
+          OPTIONAL,
+          ONLY_STARTED,
+          RESTARTS_WITH,
+          RESTART_DUE);
 
   /** The labels that say how a deploy has found the image, whose version the spec itself names. */
   public static final List<String> IMAGE_ORIGIN =
@@ -149,6 +163,7 @@ public final class ComposeLabels {
     public List<String> onlyStarted;
     public List<String> optional;
     public List<String> restartsWith;
+    public String restartDue;
     public boolean emulated;
     public List<String> awaited;
     public boolean stopped;
@@ -179,6 +194,7 @@ public final class ComposeLabels {
       onlyStarted = split(labels.path(ONLY_STARTED).textValue());
       optional = split(labels.path(OPTIONAL).textValue());
       restartsWith = split(labels.path(RESTARTS_WITH).textValue());
+      restartDue = labels.path(RESTART_DUE).asText();
       emulated = labels.has(EMULATED);
       awaited = split(labels.path(AWAITED).textValue());
       stopped = labels.has(STOPPED);
@@ -209,6 +225,7 @@ public final class ComposeLabels {
       label.accept(ONLY_STARTED, String.join(",", onlyStarted));
       label.accept(OPTIONAL, String.join(",", optional));
       label.accept(RESTARTS_WITH, String.join(",", restartsWith));
+      label.accept(RESTART_DUE, restartDue);
       label.accept(EMULATED, emulated);
       label.accept(AWAITED, String.join(",", awaited));
       label.accept(STOPPED, stopped);

@@ -29,6 +29,7 @@ class ComposeLabelFormatsTest {
         "meshd.compose.depends-on.started": "s_a",
         "meshd.compose.depends-on.optional": "s_b",
         "meshd.compose.depends-on.restart": "s_a",
+        "meshd.compose.restart-due": "2027-01-01T00:00:00Z",
         "meshd.compose.emulated": "true",
         "meshd.stack.awaited": "s_c,s_d",
         "meshd.stack.stopped": "true",
