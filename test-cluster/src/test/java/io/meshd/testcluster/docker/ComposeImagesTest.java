@@ -80,8 +80,8 @@ class ComposeImagesTest {
         """
         docker commit -c 'ENV VERSION=%1$d' -c 'VOLUME /data/' seed %2$s:%1$d
         docker push %2$s:%1$d; docker rmi %2$s:%1$d
-        %3$s%4$s/manifests/%1$d -o manifest -H Accept:%5$s.v2+json
-        %3$s%4$s/manifests/latest -T manifest -H Content-Type:%5$s.v2+json
+        %3$s%4$s/manifests/%1$d -o manifest -H Accept:%5$s.v2+json,application/vnd.oci.image.manifest.v1+json
+        %3$s%4$s/manifests/latest -T manifest -H "Content-Type:$(jq -r .mediaType manifest)"
         """
             .formatted(version, image(project), API, project.path().getFileName(), MANIFEST));
   }
@@ -226,9 +226,9 @@ class ComposeImagesTest {
     release(project, 1);
     project.sh(
         """
-        jq -n --arg size $(wc -c <manifest) --arg hash $(sha256sum manifest | cut -c-64) '
+        jq -n --arg type $(jq -r .mediaType manifest) --arg size $(wc -c <manifest) --arg hash $(sha256sum manifest | cut -c-64) '
           {schemaVersion: 2, mediaType: "%1$s.list.v2+json", manifests: [("amd64", "arm64") |
-            {mediaType: "%1$s.v2+json", size: ($size | tonumber), digest: ("sha256:" + $hash),
+            {mediaType: $type, size: ($size | tonumber), digest: ("sha256:" + $hash),
              platform: {os: "linux", architecture: .}}]}' >index
         %2$sboth/manifests/latest -T index -H Content-Type:%1$s.list.v2+json
         docker pull %3$s
