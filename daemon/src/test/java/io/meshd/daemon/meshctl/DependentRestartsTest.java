@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** {@code depends_on} with {@code restart: true}, in deploys and rollbacks. */
 class DependentRestartsTest extends ComposeOnSimulation {
-  private final Map<String, List<String>> tasks = new HashMap<>();
+  private final Map<String, List<String>> lastSeen = new HashMap<>();
 
   private static String project(String db) {
     return """
@@ -26,7 +26,7 @@ class DependentRestartsTest extends ComposeOnSimulation {
   /** The dependents whose running tasks have changed since the last call. */
   private String restarted() {
     return Stream.of("app", "other", "proxy")
-        .filter(name -> !running("s_" + name).equals(tasks.put(name, running("s_" + name))))
+        .filter(name -> !running("s_" + name).equals(lastSeen.put(name, running("s_" + name))))
         .collect(Collectors.joining(" "));
   }
 

@@ -94,6 +94,7 @@ class VolumeCommandsTest extends MeshctlOnSimulation {
     beginMoveToHost3();
     endMove();
     givenService("other", ROWS + " --constraint node.hostname==host2", "v1");
+    meshctl("service move --no-copy other host2"); // it waits until a person accepts that copy
     assertListed("host2/in_use/db,other", "host3/in_use/db");
     meshctl("service rm other");
     pass(60);
