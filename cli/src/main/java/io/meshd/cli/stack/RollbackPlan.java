@@ -140,7 +140,7 @@ final class RollbackPlan implements DeployPlan {
     // No slot has moved between a failed deploy and its automatic rollback.
     oldManagers =
         !choice.protectsData && all.stream().anyMatch(Step::restoresSourceUnchecked)
-            ? NodeVersions.older(api, NodeVersions.STOPPED_STACKS, Set.of())
+            ? NodeVersions.older(api, NodeVersions.STORED_HOLDS, Set.of())
             : List.of();
     StartConditions conditions =
         new StartConditions(order, name -> !dependencies.containsKey(name));

@@ -18,6 +18,9 @@ public final class NodeVersions {
   /** The log format of the managers and nodes that know the label of a stopped stack. */
   public static final int STOPPED_STACKS = 18;
 
+  /** The log format of the managers that record on which node each source has its data. */
+  public static final int STORED_HOLDS = 18;
+
   private NodeVersions() {}
 
   /** The hostnames of the managers, and of the nodes with these IDs, that lack a log format. */
