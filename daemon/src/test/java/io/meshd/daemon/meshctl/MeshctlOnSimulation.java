@@ -172,6 +172,14 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
     pass(60);
   }
 
+  void givenOnHost2(String name, String flags) {
+    meshctl("node update --availability pause host1");
+    meshctl("node update --availability pause host3");
+    givenService(name, flags, "v1");
+    meshctl("node update --availability active host1");
+    meshctl("node update --availability active host3");
+  }
+
   void pass(int seconds) {
     clock.advance(Duration.ofSeconds(seconds));
   }

@@ -88,14 +88,6 @@ class MoveRulesTest extends MeshctlOnSimulation {
     return new ByteArrayInputStream(response.getBytes(StandardCharsets.UTF_8));
   }
 
-  private void givenOnHost2(String name, String flags) {
-    meshctl("node update --availability pause host1");
-    meshctl("node update --availability pause host3");
-    givenService(name, flags, "v1");
-    meshctl("node update --availability active host1");
-    meshctl("node update --availability active host3");
-  }
-
   /** As after a command that was killed before the copy began. */
   private void givenUnfinishedMove() {
     givenOnHost2("db", ROWS);

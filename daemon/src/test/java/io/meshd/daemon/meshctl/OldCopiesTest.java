@@ -17,14 +17,6 @@ class OldCopiesTest extends MeshctlOnSimulation {
   private static final String ON_HOST2 = "0/1/0";
   private static final String ON_HOST3 = "0/0/1";
 
-  private void givenOnHost2(String name, String flags) {
-    meshctl("node update --availability pause host1");
-    meshctl("node update --availability pause host3");
-    givenService(name, flags, "v1");
-    meshctl("node update --availability active host1");
-    meshctl("node update --availability active host3");
-  }
-
   private void moveDatabaseToHost3(Runnable duringCopy) {
     String id = machine.service("db").id();
     String at = simulation.at();
