@@ -71,6 +71,53 @@ class OldCopiesTest extends MeshctlOnSimulation {
     assertEquals(ON_HOST3, spread("app"));
   }
 
+  /** The new task of app, which lacks the volume, fails after five minutes. */
+  private void beginFailingUpdate() {
+    meshctl(UPDATE + "-d --update-monitor 10m --mount-rm /rows --args run=300s app");
+    pass(30);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ROWS, ROWS + ",readonly"})
+  void failedUpdatePausesInsteadOfMountingTheVolumeThatHasMovedSince(String mount) {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--update-failure-action rollback --mount " + mount);
+    beginFailingUpdate();
+    moveDatabaseToHost3(() -> {});
+    pass(300);
+
+    assertEquals(List.of("run=300s"), runningScripts("app"));
+    run("service inspect --format {{.UpdateStatus.Message}} app")
+        .assertPrints("update paused due to failure", "copy of volume rows on host2");
+  }
+
+  @Test
+  void failedUpdateGetsTheVolumeBackIfItHasNotMoved() {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--update-failure-action rollback --mount " + ROWS);
+    beginFailingUpdate();
+    pass(300);
+
+    assertEquals(List.of("v1"), runningScripts("app"));
+    assertEquals(ON_HOST2, spread("app"));
+  }
+
+  @Test
+  void failedUpdatePausesInsteadOfJoiningTheNewWriterOfItsVolume() {
+    givenOnHost2("app", "--update-failure-action rollback --mount " + ROWS);
+    beginFailingUpdate();
+    givenOnHost2("other_db", "--label com.docker.stack.namespace=other --mount " + ROWS);
+    pass(300);
+
+    assertEquals(List.of("run=300s"), runningScripts("app"));
+    run("service inspect --format {{.UpdateStatus.Message}} app")
+        .assertPrints("update paused due to failure", "other_db runs the same image");
+    run("service rollback app").assertFails("other_db runs the same image");
+    meshctl("service rm other_db");
+    meshctl("service rollback app");
+    assertEquals(List.of("v1"), runningScripts("app"));
+  }
+
   @Test
   void serviceThatIsCreatedForTheOldNodeDuringTheMoveWaitsForAChoice() {
     givenOnHost2("db", "--mount " + ROWS);

@@ -467,11 +467,23 @@ final class RollingUpdate {
     if (service.rolledBack()) {
       plan.updateStatus(service, UpdateState.ROLLBACK_PAUSED, "rollback paused " + cause);
     } else if ("rollback".equals(config.failureAction()) && previous != null) {
-      plan.rollBack(service, previous, "update rolled back " + cause);
+      rollBack(previous, cause);
     } else {
       String advice = failed.isEmpty() ? pulls.advice() : "";
       plan.updateStatus(service, UpdateState.PAUSED, "update paused " + cause + advice);
     }
     return true;
+  }
+
+  private void rollBack(Services.ServiceSpec previous, String cause) {
+    String refusal = homes.rollbackRefusal(previous);
+    if (refusal == null) {
+      plan.rollBack(service, previous, "update rolled back " + cause);
+    } else {
+      plan.updateStatus(
+          service,
+          UpdateState.PAUSED,
+          "update paused %s; it cannot be rolled back: %s".formatted(cause, refusal));
+    }
   }
 }

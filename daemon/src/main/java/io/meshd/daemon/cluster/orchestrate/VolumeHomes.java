@@ -17,6 +17,7 @@ import io.meshd.daemon.state.volume.NodePins;
 import io.meshd.daemon.state.volume.OwnSources;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.SlotSource;
+import io.meshd.daemon.state.volume.SpecChange;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import java.time.Instant;
 import java.util.Collection;
@@ -133,6 +134,11 @@ final class VolumeHomes {
       return node != null && !LocalVolumes.hasOtherNode(state, service, node.id());
     }
     return slot.running() || hasHome(slot);
+  }
+
+  /** Why a failed update must not return to the previous spec, or null. */
+  @Nullable String rollbackRefusal(Services.ServiceSpec previous) {
+    return new SpecChange(state, service, previous).rollbackRefusal(plan.now());
   }
 
   /** Stores the homes that have changed, and removes the moves that have ended. */

@@ -45,8 +45,7 @@ record DataChecks(ClusterState state, Instant now) {
       throw ClusterAccess.refused(Outcome.Reason.FAILED_PRECONDITION, refusal);
     }
     List<String> warnings = new ArrayList<>(RequestFields.printable(change.warnings()));
-    if (!ServiceSpecs.mounts(spec.taskTemplate())
-        .equals(ServiceSpecs.mounts(old.spec().taskTemplate()))) {
+    if (change.changesMounts()) {
       warnings.addAll(check(old.with(spec)));
     }
     return warnings;

@@ -40,9 +40,11 @@ public record SecondWriter(String text, boolean refused) {
       return null;
     }
     for (SlotSource source : hold.sources()) {
-      boolean isNew =
-          !service.homes().containsKey(slot) || !source.wasMounted(service.homes().get(slot));
       String volume = source.nameOn(service, slot, node);
+      boolean isNew =
+          !service.homes().containsKey(slot)
+              || !source.wasMounted(service.homes().get(slot))
+              || !writesNow(state.services().get(service.id()), slot, node, volume);
       ServiceRecord other =
           writers
               .writersOn(service, volume, node)
@@ -61,6 +63,14 @@ public record SecondWriter(String text, boolean refused) {
       }
     }
     return null;
+  }
+
+  /** The record of a home also has the volumes of earlier specs, and those that were only read. */
+  private static boolean writesNow(
+      @Nullable ServiceRecord present, long slot, NodeRecord node, String volume) {
+    return present != null
+        && SlotSource.of(present, slot, null).stream()
+            .anyMatch(one -> one.writable() && volume.equals(one.nameOn(present, slot, node)));
   }
 
   private static boolean isRival(ServiceRecord service, ServiceRecord other) {

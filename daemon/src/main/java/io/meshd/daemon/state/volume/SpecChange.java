@@ -11,6 +11,7 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.VolumeHome;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,12 +29,8 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
       }
     }
     ServiceRecord next = old.with(spec);
-    // The homes of a service with disposable data are not kept up to date.
-    if (!LocalVolumes.areTracked(next) || DisposableData.isSet(old.spec().labels())) {
-      return null;
-    }
     VolumeWriters writers = new VolumeWriters(state);
-    for (long slot : LocalVolumes.slotsInUse(state, next)) {
+    for (long slot : judgedSlots(next)) {
       VolumeHome home = old.homes().get(slot);
       SlotHold before = SlotHold.of(writers, old, slot, home, List.of(), now);
       SlotHold after = SlotHold.of(writers, next, slot, home, List.of(), now);
@@ -79,6 +76,35 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
     return null;
   }
 
+  /**
+   * Why the leader must not restore that spec by itself, or null: a slot would start on an old copy
+   * of a volume, or on the files of another writer. In the other cases of {@link #refusal} the slot
+   * only waits for its data.
+   */
+  public @Nullable String rollbackRefusal(Instant now) {
+    if (!changesMounts()) {
+      return null;
+    }
+    ServiceRecord next = old.with(spec);
+    VolumeWriters writers = new VolumeWriters(state);
+    for (long slot : judgedSlots(next)) {
+      SlotHold after = SlotHold.of(writers, next, slot, old.homes().get(slot), List.of(), now);
+      String oldCopy = oldCopyRefusal(writers, next, slot, after);
+      if (oldCopy != null) {
+        return oldCopy;
+      }
+    }
+    SecondWriter second = SecondWriter.of(state, next, now);
+    return second != null && second.refused() ? second.text() : null;
+  }
+
+  /** The homes of a service with disposable data are not kept up to date, so it has none. */
+  private Collection<Long> judgedSlots(ServiceRecord next) {
+    return LocalVolumes.areTracked(next) && !DisposableData.isSet(old.spec().labels())
+        ? LocalVolumes.slotsInUse(state, next)
+        : List.of();
+  }
+
   /** A slot must not begin to mount a volume on a node from which another service has moved it. */
   private @Nullable String oldCopyRefusal(
       VolumeWriters writers, ServiceRecord next, long slot, SlotHold after) {
@@ -110,9 +136,13 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
   }
 
   private boolean changesConstraintsOrMounts() {
-    Services.TaskSpec before = old.spec().taskTemplate();
-    return !Constraint.of(before).equals(Constraint.of(spec.taskTemplate()))
-        || !ServiceSpecs.mounts(before).equals(ServiceSpecs.mounts(spec.taskTemplate()));
+    return !Constraint.of(old.spec().taskTemplate()).equals(Constraint.of(spec.taskTemplate()))
+        || changesMounts();
+  }
+
+  public boolean changesMounts() {
+    return !ServiceSpecs.mounts(old.spec().taskTemplate())
+        .equals(ServiceSpecs.mounts(spec.taskTemplate()));
   }
 
   /** Warns of further replicas that mount the source which a held slot has had for itself. */
