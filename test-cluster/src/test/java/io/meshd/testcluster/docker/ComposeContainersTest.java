@@ -151,11 +151,17 @@ class ComposeContainersTest {
     cluster.start("n1");
     awaitNextRun();
     awaitSays("docker exec side wget -qO- 127.0.0.1", 0, "run");
-    project.sh("docker rm -f side");
     awaitSays("docker exec plain cat /run/secrets/word", 0, SECRET);
     awaitOneShotRuns(3);
+
+    // A restart of meshd alone leaves a stopped sidecar stopped.
+    project.sh("docker stop -t 0 side");
+    cluster.stop("n1");
+    cluster.start("n1");
     await().untilAsserted(() -> project.sh("docker start once"));
     awaitOneShotRuns(4);
+    assertEquals("exited", project.sh("docker inspect -f {{.State.Status}} side"));
+    project.sh("docker rm side");
   }
 
   @Test

@@ -150,6 +150,9 @@ class OwnContainersTest {
         "Error response from daemon: network gone not found",
         attempt("network connect gone bystander").err().strip());
     assertEquals("1", docker("inspect -f '{{len .NetworkSettings.Networks}}' bystander"));
+    // The name must become free, for example for docker compose up.
+    CommandWait.await("the removal of the Engine's network")
+        .until(() -> cluster.engine("n1", "network", "ls", "-qf", "name=gone").orFail().isBlank());
     docker("rm -f keeper bystander");
   }
 
