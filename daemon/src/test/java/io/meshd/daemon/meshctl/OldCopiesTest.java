@@ -3,6 +3,7 @@ package io.meshd.daemon.meshctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.state.SlotMove;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
@@ -14,6 +15,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OldCopiesTest extends MeshctlOnSimulation {
   private static final String ROWS = "src=rows,dst=/rows";
   private static final String UPDATE = "service update --no-resolve-image --replicas 1 ";
+  private static final String FILES = "--mount src=files,dst=/files";
+  private static final String UPDATE_MESSAGE =
+      "service inspect --format {{.UpdateStatus.Message}} app";
   private static final String ON_HOST2 = "0/1/0";
   private static final String ON_HOST3 = "0/0/1";
 
@@ -40,7 +44,7 @@ class OldCopiesTest extends MeshctlOnSimulation {
   @ValueSource(strings = {ROWS, ROWS + ",readonly"})
   void heldServiceCannotAddTheVolumeUntilItHasMovedToo(String mount) {
     givenOnHost2("db", "--mount " + ROWS);
-    givenOnHost2("app", "--mount src=files,dst=/files");
+    givenOnHost2("app", FILES);
     moveDatabaseToHost3(() -> {});
 
     run(UPDATE + "--mount-add " + mount + " app")
@@ -87,7 +91,7 @@ class OldCopiesTest extends MeshctlOnSimulation {
     pass(300);
 
     assertEquals(List.of("run=300s"), runningScripts("app"));
-    run("service inspect --format {{.UpdateStatus.Message}} app")
+    run(UPDATE_MESSAGE)
         .assertPrints("update paused due to failure", "copy of volume rows on host2");
   }
 
@@ -103,19 +107,45 @@ class OldCopiesTest extends MeshctlOnSimulation {
   }
 
   @Test
-  void failedUpdatePausesInsteadOfJoiningTheNewWriterOfItsVolume() {
-    givenOnHost2("app", "--update-failure-action rollback --mount " + ROWS);
+  void neitherUpdateNorRollbackMountsTheVolumeDuringItsCopy() {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", "--update-failure-action rollback " + FILES + " --mount " + ROWS);
     beginFailingUpdate();
-    givenOnHost2("other_db", "--label com.docker.stack.namespace=other --mount " + ROWS);
-    pass(300);
+    moveDatabaseToHost3(
+        () -> {
+          run(UPDATE + "--mount-add " + ROWS + " app").assertFails("db is moving it to host3");
+          pass(300);
+        });
 
     assertEquals(List.of("run=300s"), runningScripts("app"));
-    run("service inspect --format {{.UpdateStatus.Message}} app")
-        .assertPrints("update paused due to failure", "other_db runs the same image");
-    run("service rollback app").assertFails("other_db runs the same image");
-    meshctl("service rm other_db");
+    run(UPDATE_MESSAGE).assertPrints("update paused", "db is moving it to host3");
+  }
+
+  @Test
+  void pausedUpdateThatAddsTheVolumeCannotBeRepeatedAfterTheMove() {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", FILES);
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("typo") ? "rejected" : "");
+    run(UPDATE + "--image image:typo --mount-add " + ROWS + " app").assertFails("paused");
+    moveDatabaseToHost3(() -> {});
+
+    run(UPDATE + "--image image:2 app").assertFails("copy of volume rows on host2");
     meshctl("service rollback app");
-    assertEquals(List.of("v1"), runningScripts("app"));
+  }
+
+  @Test
+  void updateThatAddsTheVolumeFailsIfTheMoveBeginsDuringItsPull() {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", FILES);
+    List<String> task = running("app");
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("big") ? "start=200s" : "");
+    meshctl(UPDATE + "-d --image image:big --mount-add " + ROWS + " app");
+    pass(5);
+    moveDatabaseToHost3(() -> {});
+    pass(300);
+
+    assertEquals(task, running("app"));
+    run(UPDATE_MESSAGE).assertPrints("update paused", "db is moving it to host3");
   }
 
   @Test
@@ -131,7 +161,7 @@ class OldCopiesTest extends MeshctlOnSimulation {
   @Test
   void personCanAcceptTheOldCopyForANewServiceAndThenForOthers() {
     givenOnHost2("db", "--mount " + ROWS);
-    givenOnHost2("app", "--mount src=files,dst=/files");
+    givenOnHost2("app", FILES);
     moveDatabaseToHost3(() -> {});
     createOnHost2("staging", ROWS);
     assertEquals(List.of(), running("staging"));

@@ -6,6 +6,7 @@ import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.volume.OldCopyUse;
 import io.meshd.daemon.state.volume.SlotHold;
 import io.meshd.daemon.state.volume.VolumeWriters;
 import io.meshd.daemon.state.volume.WaitingSlot;
@@ -45,6 +46,11 @@ record HomeFit(
   }
 
   private @Nullable String why(Slot slot, SlotHold hold, TaskRecord old, NodeRecord home) {
+    // A move of another service may have begun since the API has accepted the update.
+    String oldCopy = new OldCopyUse(writers, service, slot.number, hold).refusal(service.asOf(old));
+    if (oldCopy != null) {
+      return oldCopy;
+    }
     return switch (hold.reason()) {
       case AT_HOME -> picker.obstacleInPlaceOf(old, service, home);
       case PAUSED -> "it is paused";

@@ -5,10 +5,12 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * same program. That is usually one file with a fixed volume name, deployed under two names.
  *
  * @param text names the other writer, and what to do
- * @param refused false if a warning is enough: the constraints leave no other node, the other
- *     writer is stopped, or neither is in a stack
+ * @param harmful false if the other writer is stopped, or neither is in a stack
+ * @param refused false if a warning is enough: it is not harmful, or the constraints leave no other
+ *     node
  */
-public record SecondWriter(String text, boolean refused) {
+public record SecondWriter(String text, boolean harmful, boolean refused) {
 
   /**
    * @param service with its new spec
@@ -39,38 +42,52 @@ public record SecondWriter(String text, boolean refused) {
     if (node == null) {
       return null;
     }
-    for (SlotSource source : hold.sources()) {
+    VolumeHome home = service.homes().get(slot);
+    ServiceRecord stored = state.services().get(service.id());
+    ServiceRecord present = stored == null ? null : new RunningSpecs(state, stored).of(slot);
+    for (SlotSource source : SlotSource.of(service, slot, writers.recorded(service, slot))) {
       String volume = source.nameOn(service, slot, node);
+      // The record of a home also has the volumes of earlier specs, and those that were only read.
       boolean isNew =
-          !service.homes().containsKey(slot)
-              || !source.wasMounted(service.homes().get(slot))
-              || !writesNow(state.services().get(service.id()), slot, node, volume);
+          home == null
+              || present == null
+              || !source.wasMounted(home)
+              || !writes(present, slot, node, volume);
       ServiceRecord other =
           writers
               .writersOn(service, volume, node)
               .filter(one -> isNew && source.writable() && isRival(service, one))
+              .filter(one -> stillWrites(state, one, node, volume))
               .min(
                   Comparator.<ServiceRecord, Boolean>comparing(
                           one -> !mustAvoid(state, service, one))
                       .thenComparing(ServiceRecord::name))
               .orElse(null);
       if (other != null) {
+        boolean harmful = mustAvoid(state, service, other);
         return new SecondWriter(
             "%s would write to volume %s on %s, where %s runs the same image on those files: give the volume another name, mount it with :ro, or add a constraint that names a node"
                 .formatted(service.name(), volume, node.hostname(), other.name()),
-            mustAvoid(state, service, other)
-                && LocalVolumes.hasOtherNode(state, service, node.id()));
+            harmful,
+            harmful && LocalVolumes.hasOtherNode(state, service, node.id()));
       }
     }
     return null;
   }
 
-  /** The record of a home also has the volumes of earlier specs, and those that were only read. */
-  private static boolean writesNow(
-      @Nullable ServiceRecord present, long slot, NodeRecord node, String volume) {
-    return present != null
-        && SlotSource.of(present, slot, null).stream()
-            .anyMatch(one -> one.writable() && volume.equals(one.nameOn(present, slot, node)));
+  /** False for a service that has written to the volume, but only reads it now. */
+  private static boolean stillWrites(
+      ClusterState state, ServiceRecord other, NodeRecord node, String volume) {
+    RunningSpecs running = new RunningSpecs(state, other);
+    return Stream.concat(other.homes().keySet().stream(), Stream.of(LocalVolumes.firstSlot(other)))
+        .anyMatch(
+            slot ->
+                writes(other, slot, node, volume) || writes(running.of(slot), slot, node, volume));
+  }
+
+  private static boolean writes(ServiceRecord service, long slot, NodeRecord node, String volume) {
+    return SlotSource.of(service, slot, null).stream()
+        .anyMatch(one -> one.writable() && volume.equals(one.nameOn(service, slot, node)));
   }
 
   private static boolean isRival(ServiceRecord service, ServiceRecord other) {

@@ -30,6 +30,7 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
     }
     ServiceRecord next = old.with(spec);
     VolumeWriters writers = new VolumeWriters(state);
+    RunningSpecs running = new RunningSpecs(state, old);
     for (long slot : judgedSlots(next)) {
       VolumeHome home = old.homes().get(slot);
       SlotHold before = SlotHold.of(writers, old, slot, home, List.of(), now);
@@ -46,7 +47,7 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
         return "%s would stop for a task that cannot start: it would be %s"
             .formatted(name, WaitingSlot.of(writers, next, slot, after, null).text());
       }
-      String oldCopy = oldCopyRefusal(writers, next, slot, after);
+      String oldCopy = new OldCopyUse(writers, next, slot, after).refusal(running.of(slot));
       if (oldCopy != null) {
         return oldCopy;
       }
@@ -87,15 +88,17 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
     }
     ServiceRecord next = old.with(spec);
     VolumeWriters writers = new VolumeWriters(state);
+    RunningSpecs running = new RunningSpecs(state, old);
     for (long slot : judgedSlots(next)) {
       SlotHold after = SlotHold.of(writers, next, slot, old.homes().get(slot), List.of(), now);
-      String oldCopy = oldCopyRefusal(writers, next, slot, after);
+      String oldCopy = new OldCopyUse(writers, next, slot, after).refusal(running.of(slot));
       if (oldCopy != null) {
         return oldCopy;
       }
     }
+    // A person gets only a warning if the service has no other node. Here nobody would read it.
     SecondWriter second = SecondWriter.of(state, next, now);
-    return second != null && second.refused() ? second.text() : null;
+    return second != null && second.harmful() ? second.text() : null;
   }
 
   /** The homes of a service with disposable data are not kept up to date, so it has none. */
@@ -103,36 +106,6 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
     return LocalVolumes.areTracked(next) && !DisposableData.isSet(old.spec().labels())
         ? LocalVolumes.slotsInUse(state, next)
         : List.of();
-  }
-
-  /** A slot must not begin to mount a volume on a node from which another service has moved it. */
-  private @Nullable String oldCopyRefusal(
-      VolumeWriters writers, ServiceRecord next, long slot, SlotHold after) {
-    NodeRecord node = after.requiredNode(state);
-    if (node == null) {
-      return null;
-    }
-    List<String> mounted =
-        SlotSource.of(old, slot, null).stream().map(one -> one.nameOn(old, slot, null)).toList();
-    for (SlotSource source : SlotSource.of(next, slot, old.homes().get(slot))) {
-      String volume = source.nameOn(next, slot, null);
-      List<VolumeHome> present =
-          source.own() && !mounted.contains(volume)
-              ? writers.takenFrom(next, slot, source, node)
-              : List.of();
-      if (!present.isEmpty()) {
-        String name = old.name() + "." + slot;
-        String target = present.getFirst().hostname(state);
-        // Only a slot with sources can be moved.
-        String step =
-            mounted.isEmpty()
-                ? "remove %s and create it again with that volume".formatted(old.name())
-                : "first run `meshctl service move %s %s`".formatted(name, target);
-        return "%s would get an old or empty copy of volume %s on %s, because another service has moved that volume to %s: %s, or move that service back"
-            .formatted(name, volume, node.hostname(), target, step);
-      }
-    }
-    return null;
   }
 
   private boolean changesConstraintsOrMounts() {
