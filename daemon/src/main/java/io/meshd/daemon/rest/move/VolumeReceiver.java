@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,24 @@ final class VolumeReceiver {
   VolumeReceiver(Engine engine, Path runDir) {
     this.engine = engine;
     this.runDir = runDir;
+  }
+
+  /**
+   * Forgets the checks of the moves that have ended. A call that has its volume's turn may still
+   * need one; any later call for such a move fails when it opens the source.
+   */
+  void forgetChecks(Predicate<String> hasEnded) {
+    checked.forEach(
+        (volume, copy) -> {
+          ReentrantLock turn = turn(volume);
+          if (hasEnded.test(copy.moveId()) && turn.tryLock()) {
+            try {
+              checked.remove(volume, copy);
+            } finally {
+              turn.unlock();
+            }
+          }
+        });
   }
 
   /** The last report says whether all volumes are there. An interrupt aborts the copy. */

@@ -122,6 +122,7 @@ public final class VolumeRoutes {
   private void receive(Exchange exchange, VolumeCalls.Request asked)
       throws IOException, InterruptedException {
     SlotMove move = admit(exchange, "receive", asked, found -> found.to().equals(self()));
+    receiver.forgetChecks(id -> unfinished(id).isEmpty());
     AtomicReference<Moves.Report> report =
         new AtomicReference<>(
             new Moves.Report(Moves.Step.WAITING, move.volumes().getFirst(), 0, ""));

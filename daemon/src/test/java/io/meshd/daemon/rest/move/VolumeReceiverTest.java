@@ -98,6 +98,7 @@ class VolumeReceiverTest {
     VolumeReceiver receiver = receiver();
     assertEquals(Moves.Report.DONE, copy(receiver, PLAIN, SUM));
     assertEquals(Moves.Report.DONE, copy(receiver, PLAIN, SUM));
+    receiver.forgetChecks(moveId -> !moveId.equals("m"));
 
     assertFails(copy(receiver, PLAIN, "sum 2"), "the copy differs");
     assertEquals(Set.of("rows"), volumes.keySet());
