@@ -70,6 +70,7 @@ final class SoakData {
         set -e
         meshctl volume rm --force --node n3 shop%1$d_rows store%1$d
         meshctl volume rm --force --node n4 store%1$d
+        meshctl node update --label-rm meshd.compose.project.shop%1$d n3
         """
             .formatted(number));
   }
