@@ -29,9 +29,13 @@ public record SpecChange(ClusterState state, ServiceRecord old, Services.Service
       }
     }
     ServiceRecord next = old.with(spec);
+    Collection<Long> slots = judgedSlots(next);
+    if (slots.isEmpty()) {
+      return null;
+    }
     VolumeWriters writers = new VolumeWriters(state);
     RunningSpecs running = new RunningSpecs(state, old);
-    for (long slot : judgedSlots(next)) {
+    for (long slot : slots) {
       VolumeHome home = old.homes().get(slot);
       SlotHold before = SlotHold.of(writers, old, slot, home, List.of(), now);
       SlotHold after = SlotHold.of(writers, next, slot, home, List.of(), now);
