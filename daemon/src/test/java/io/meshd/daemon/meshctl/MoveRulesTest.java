@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@code service move} decides and waits for. {@code ServiceMoveTest} copies real volumes. */
 class MoveRulesTest extends MeshctlOnSimulation {
@@ -500,6 +502,38 @@ class MoveRulesTest extends MeshctlOnSimulation {
     assertRefused("db host3", "move --no-copy backup.1 host3");
     meshctl("service move --no-copy backup.1 host3");
     meshctl("service move db host3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"start-first", "stop-first"})
+  void waitsForAnUpdateByWhichAnotherServiceMountsTheVolumeAgain(String order) {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("app", ROWS + " --update-order " + order);
+    String update = "service update --no-resolve-image --replicas 1 ";
+    meshctl(update + "--mount-rm /rows --constraint-add node.hostname==host2 app");
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("big") ? "start=200s" : "");
+    meshctl(update + "-d --image image:big --mount-add src=rows,dst=/rows app");
+    pass(5);
+
+    assertRefused("db host3", "app.1", "volume rows");
+    meshctl("service scale app=0");
+    meshctl("service move db host3");
+    meshctl("service scale app=1");
+    assertEquals("0/0/1", spread("app"));
+  }
+
+  @Test
+  void waitsForARollbackOfAServiceThatRunsElsewhereWithoutTheVolume() {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("app", ROWS);
+    meshctl(
+        "service update --no-resolve-image --replicas 1 --image image:2 --mount-rm /rows --constraint-add node.hostname==host1 app");
+    simulation.pulls = (_, _) -> TaskScript.parse("start=200s");
+    meshctl("service rollback -d app");
+    pass(5);
+    assertEquals("1/0/0", spread("app"));
+
+    assertRefused("db host3", "update or rollback of app.1", "volume rows");
   }
 
   @Test

@@ -46,7 +46,7 @@ record HomeFit(
   }
 
   private @Nullable String why(Slot slot, SlotHold hold, TaskRecord old, NodeRecord home) {
-    // A move of another service may have begun since the API has accepted the update.
+    // Another service may have moved without a copy since the API has accepted the update.
     String oldCopy = new OldCopyUse(writers, service, slot.number, hold).refusal(service.asOf(old));
     if (oldCopy != null) {
       return oldCopy;

@@ -102,6 +102,18 @@ record CopiedVolumes(MovedSlot slot, NodeRecord target) {
       throw checks()
           .refusal(other.name() + " is moving the same volume; finish or cancel that move first");
     }
+    // The slot is not idle, so it would stay behind, and its next task would mount the old copy.
+    if (other.tasks().stream()
+        .anyMatch(task -> task.reachable() && !other.service().isUpToDate(task))) {
+      throw checks()
+          .refusal(
+              "an unfinished update or rollback of %s is about to mount volume %s on %s; scale %s to 0 first"
+                  .formatted(
+                      other.name(),
+                      names.stream().filter(volumes::contains).findFirst().orElseThrow(),
+                      source.hostname(),
+                      other.service().name()));
+    }
     if (own.containsAll(names)
         || (volumes.containsAll(names) && ServiceSpecs.job(other.service().spec()))
         || (Collections.disjoint(names, own) && Collections.disjoint(others, volumes))) {
