@@ -43,9 +43,8 @@ class ClientAddressTest {
 
   /** Namespaces of ended tasks may go meanwhile. */
   private static final String SET_STRICT_FILTERS =
-      "for ns in /run/meshd/netns/*; do nsenter --net=$ns sh -c 'for f in"
-          + " /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 >$f; done' || [ ! -e $ns ] || exit 1;"
-          + " done";
+      "for ns in /run/meshd/netns/*; do nsenter --net=$ns sh -c '%s' || [ ! -e $ns ] || exit 1; done"
+          .formatted(RpFilters.setAll(1));
 
   private final Cluster cluster = Cluster.shared(ClientAddressTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
@@ -56,9 +55,7 @@ class ClientAddressTest {
   @BeforeAll
   void createNetworks() {
     for (String node : NODES) {
-      filtersBefore.put(
-          node,
-          cluster.sh(node, NODE_NAMESPACE + "-c 'grep . /proc/sys/net/ipv4/conf/*/rp_filter'"));
+      filtersBefore.put(node, cluster.sh(node, NODE_NAMESPACE + "-c '" + RpFilters.LIST + "'"));
     }
     cluster.createNetwork("net");
     cluster.createNetwork("both", "--ipv6");
@@ -70,7 +67,7 @@ class ClientAddressTest {
   void down() {
     filtersBefore.forEach(
         (node, said) -> {
-          String before = said.replaceAll("(\\S+):(\\d)", "[ ! -e $1 ] || echo $2 >$1");
+          String before = said.replaceAll("(\\S+):(\\d)", "echo $2 >$1 || [ ! -e $1 ]");
           cluster.sh(node, NODE_NAMESPACE + "-s <<'END'\n" + before + "\nEND");
         });
     cluster.sh("client", "ip addr del " + CLIENT_IPV6 + "/64 dev eth0 || true");

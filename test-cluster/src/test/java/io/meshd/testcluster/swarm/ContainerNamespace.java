@@ -112,7 +112,7 @@ final class ContainerNamespace {
   }
 
   void setRpFilter(int value) {
-    sh("for f in /proc/sys/net/ipv4/conf/*/rp_filter; do echo " + value + " >$f; done");
+    sh(RpFilters.setAll(value));
   }
 
   /** The kernel deletes the interface's routes, and restores only that of its subnet. */

@@ -245,9 +245,7 @@ class IngressAddressTest {
     for (String netns : List.of("meshd", task.id())) {
       cluster.sh(
           task.node(),
-          "nsenter --net=/run/meshd/netns/"
-              + netns
-              + " sh -c 'for f in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 >$f; done'");
+          "nsenter --net=/run/meshd/netns/%s sh -c '%s'".formatted(netns, RpFilters.setAll(1)));
     }
     return task;
   }
