@@ -421,7 +421,7 @@ class MoveRulesTest extends MeshctlOnSimulation {
     givenPausedBy("service update -d --no-resolve-image --image new db", "new");
     givenPausedBy("service update -d --no-resolve-image --image newer db", "new");
 
-    assertRefused("db host3", "scale the service to 0");
+    assertRefused("db host3", "scale db to 0");
 
     meshctl("service scale db=0");
     meshctl("service move db host3");
@@ -533,7 +533,35 @@ class MoveRulesTest extends MeshctlOnSimulation {
     pass(5);
     assertEquals("1/0/0", spread("app"));
 
-    assertRefused("db host3", "update or rollback of app.1", "volume rows");
+    assertRefused("db host3", "app.1 may mount volume rows on host2");
+  }
+
+  @Test
+  void waitsForAPendingTaskWhoseEarlierSpecMountsTheVolume() {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("app", ROWS + " --mount src=files,dst=/files");
+    givenPausedAppUpdate("--mount-rm /rows");
+    meshctl("node update --availability drain host2");
+    pass(30);
+
+    assertRefused("db host3", "app.1 may mount volume rows on host2");
+  }
+
+  @Test
+  void rollbackOfTheOtherServiceClearsTheWay() {
+    givenOnHost2("db", ROWS);
+    givenOnHost2("app", "--mount src=files,dst=/files");
+    givenPausedAppUpdate("--mount-add src=rows,dst=/rows");
+
+    assertRefused("db host3", "`meshctl service rollback app`");
+    meshctl("service rollback app");
+    meshctl("service move db host3");
+  }
+
+  private void givenPausedAppUpdate(String change) {
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("typo") ? "rejected" : "");
+    run("service update --no-resolve-image --replicas 1 --image image:typo " + change + " app")
+        .assertFails("paused");
   }
 
   @Test

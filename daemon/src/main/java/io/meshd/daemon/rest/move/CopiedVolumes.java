@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.move;
 
 import io.meshd.api.SourceKind;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.VolumeHome;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Finds the volumes that a move copies, and the other slots that come along with them. */
 record CopiedVolumes(MovedSlot slot, NodeRecord target) {
@@ -87,7 +89,35 @@ record CopiedVolumes(MovedSlot slot, NodeRecord target) {
 
   /** Checked last, because its advice changes another service. */
   void requireOthersCanFollow(NodeRecord source, List<String> volumes) {
-    slot.othersOn(source).forEach(other -> requireCanFollow(other, source, volumes));
+    for (MovedSlot other : slot.othersOn(source)) {
+      requireNoOpenUpdate(other, source, volumes);
+      requireCanFollow(other, source, volumes);
+    }
+  }
+
+  /**
+   * During an unfinished update, a slot's next task may get either spec, and the slot would not
+   * come along. It would mount the old copy if one of them has a copied volume.
+   */
+  private void requireNoOpenUpdate(MovedSlot other, NodeRecord source, List<String> volumes) {
+    List<TaskRecord> outdated = other.outdatedTasks();
+    if (outdated.isEmpty()) {
+      return;
+    }
+    ServiceRecord service = other.service();
+    String volume =
+        Stream.concat(Stream.of(service), outdated.stream().map(service::asOf))
+            .map(version -> new MovedSlot(other.state(), version, other.number()))
+            .flatMap(version -> version.names(version.sources(), source).stream())
+            .filter(volumes::contains)
+            .findFirst()
+            .orElse(null);
+    if (volume != null) {
+      throw checks()
+          .refusal(
+              "%s may mount volume %s on %s during its unfinished update or rollback; %s"
+                  .formatted(other.name(), volume, source.hostname(), other.howToEndUpdate()));
+    }
   }
 
   /** The leader takes an idle slot along only if it has nothing but the moved slot's own data. */
@@ -101,18 +131,6 @@ record CopiedVolumes(MovedSlot slot, NodeRecord target) {
     if (other.move() != null) {
       throw checks()
           .refusal(other.name() + " is moving the same volume; finish or cancel that move first");
-    }
-    // The slot is not idle, so it would stay behind, and its next task would mount the old copy.
-    if (other.tasks().stream()
-        .anyMatch(task -> task.reachable() && !other.service().isUpToDate(task))) {
-      throw checks()
-          .refusal(
-              "an unfinished update or rollback of %s is about to mount volume %s on %s; scale %s to 0 first"
-                  .formatted(
-                      other.name(),
-                      names.stream().filter(volumes::contains).findFirst().orElseThrow(),
-                      source.hostname(),
-                      other.service().name()));
     }
     if (own.containsAll(names)
         || (volumes.containsAll(names) && ServiceSpecs.job(other.service().spec()))

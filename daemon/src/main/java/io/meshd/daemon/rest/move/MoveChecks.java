@@ -81,17 +81,11 @@ record MoveChecks(MovedSlot slot, NodeRecord target) {
    * next task may get that of its present one.
    */
   void requireUpToDate() {
-    ServiceRecord service = slot.service();
-    if (slot.homeId().equals(target.id())
-        || slot.tasks().stream().noneMatch(task -> task.wanted() && !service.isUpToDate(task))) {
-      return;
+    if (!slot.homeId().equals(target.id()) && !slot.outdatedTasks().isEmpty()) {
+      throw refusal(
+          "an unfinished update or rollback has not replaced its task yet; "
+              + slot.howToEndUpdate());
     }
-    throw refusal(
-        "an unfinished update or rollback has not replaced its task yet; let that finish, or %s, and repeat the move"
-            .formatted(
-                service.rollbackUndoesUpdate(slot.tasks())
-                    ? "undo it with `meshctl service rollback %s`".formatted(service.name())
-                    : "scale the service to 0"));
   }
 
   /** The service with the constraints that it has once the move is done. */

@@ -116,6 +116,20 @@ record MovedSlot(ClusterState state, ServiceRecord service, long number) {
     return state.tasks().values().stream().filter(this::has).toList();
   }
 
+  /** The tasks that an update or a rollback has yet to replace. */
+  List<TaskRecord> outdatedTasks() {
+    return tasks().stream().filter(task -> task.wanted() && !service.isUpToDate(task)).toList();
+  }
+
+  /** The advice for a move that is refused because of {@link #outdatedTasks}. */
+  String howToEndUpdate() {
+    return "let that finish, or %s, and repeat the move"
+        .formatted(
+            service.rollbackUndoesUpdate(tasks())
+                ? "undo it with `meshctl service rollback %s`".formatted(service.name())
+                : "scale %s to 0".formatted(service.name()));
+  }
+
   /** Also names a node that has been removed. */
   String hostname(String nodeId) {
     VolumeHome home = home();
