@@ -75,6 +75,61 @@ class OldCopiesTest extends MeshctlOnSimulation {
     assertEquals(ON_HOST3, spread("app"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"typo", "2"})
+  void copyStaysOldAfterTheMovedServiceHasDroppedTheMount(String tag) {
+    givenOnHost2("db", "--mount " + ROWS);
+    givenOnHost2("app", FILES);
+    moveDatabaseToHost3(() -> {});
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("typo") ? "rejected" : "");
+    meshctl(UPDATE + "-d --mount-rm /rows --image image:" + tag + " db");
+    pass(60);
+
+    run(UPDATE + "--mount-add " + ROWS + " app").assertFails("copy of volume rows on host2");
+    givenService("heir", "--mount " + ROWS, "v1");
+    assertEquals(ON_HOST3, spread("heir"));
+  }
+
+  @Test
+  void slotThatWaitsForALabelOfItsNodeCannotAddTheVolume() {
+    givenOnHost2("db", "--mount " + ROWS);
+    meshctl("node update --label-add disk=ssd host2");
+    givenOnHost2("app", FILES + " --constraint node.labels.disk==ssd");
+    moveDatabaseToHost3(() -> {});
+    meshctl("node update --label-rm disk host2");
+    pass(30);
+
+    run(UPDATE + "-d --mount-add " + ROWS + " app").assertFails("copy of volume rows on host2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"start-first", "stop-first"})
+  void updateThatMakesTheDataCountFailsIfItAlsoAddsTheVolume(String order) {
+    givenOnHost2("db", "--mount " + ROWS);
+    createOnHost2(
+        "app",
+        "src=files,dst=/files --label io.meshd.disposable-data=true --update-order " + order);
+    moveDatabaseToHost3(() -> {});
+    List<String> task = running("app");
+
+    run(UPDATE + "--label-rm io.meshd.disposable-data --mount-add " + ROWS + " app")
+        .assertFails("copy of volume rows on host2");
+    assertEquals(task, running("app"));
+  }
+
+  @Test
+  void pendingTaskOfAnEarlierSpecWaitsForTheMove() {
+    givenOnHost2("db", "--mount " + ROWS);
+    createOnHost2("app", ROWS + ",readonly");
+    simulation.pulls = (image, _) -> TaskScript.parse(image.contains("typo") ? "rejected" : "");
+    run(UPDATE + "--image image:typo --mount-rm /rows app").assertFails("paused");
+    meshctl("node update --availability drain host2");
+    pass(30);
+
+    moveDatabaseToHost3(
+        () -> run("service ps --no-trunc app").assertPrints("waiting for the move of db.1"));
+  }
+
   /** The new task of app, which lacks the volume, fails after five minutes. */
   private void beginFailingUpdate() {
     meshctl(UPDATE + "-d --update-monitor 10m --mount-rm /rows --args run=300s app");

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a stop-first update from stopping a task whose replacement cannot run on the node with its
- * data. The update fails instead, as for an image that {@link EarlyPulls} cannot get.
+ * data, and any update from mounting an old copy there. The update fails instead, as for an image
+ * that {@link EarlyPulls} cannot get.
  */
 record HomeFit(
     VolumeWriters writers, ServiceRecord service, Plan plan, NodePicker picker, VolumeHomes homes) {
@@ -24,18 +25,21 @@ record HomeFit(
 
   private static final String UNFIT = FixedText.NO_FIT_WITH_DATA.text();
 
-  /** Why the slot's task must not stop now, or null. */
+  /** Why the slot's task must not be replaced now, or null. */
   @Nullable String obstacle(Slot slot) {
     ClusterState state = writers.state();
     TaskRecord old = slot.live.size() == 1 ? slot.live.getFirst() : null;
     if (old == null
         || !old.status().started()
-        || (service.isUpToDate(old) && !Constraint.newlyExclude(state, service, old))
-        || homes.startsFirst(slot)) {
+        || (service.isUpToDate(old) && !Constraint.newlyExclude(state, service, old))) {
       return null;
     }
     SlotHold hold = homes.of(slot);
-    NodeRecord home = hold.homes().size() == 1 ? hold.homes().getFirst().node(state) : null;
+    // Of rival homes, the slot's own is the first.
+    boolean hasOneHome =
+        hold.homes().size() == 1
+            || (hold.reason() == SlotHold.Reason.SEVERAL_HOMES && homes.hasHome(slot));
+    NodeRecord home = hasOneHome ? hold.homes().getFirst().node(state) : null;
     String why =
         home == null || !home.id().equals(old.nodeId()) ? null : why(slot, hold, old, home);
     if (home == null || why == null) {
@@ -48,7 +52,7 @@ record HomeFit(
   private @Nullable String why(Slot slot, SlotHold hold, TaskRecord old, NodeRecord home) {
     // Another service may have moved without a copy since the API has accepted the update.
     String oldCopy = new OldCopyUse(writers, service, slot.number, hold).refusal(service.asOf(old));
-    if (oldCopy != null) {
+    if (oldCopy != null || homes.startsFirst(slot)) {
       return oldCopy;
     }
     return switch (hold.reason()) {
@@ -57,7 +61,8 @@ record HomeFit(
       case EXCLUDED ->
           "the constraints exclude it; "
               + WaitingSlot.howToMove(writers.state(), service, slot.number, hold);
-      case LEFT_BEHIND -> WaitingSlot.of(writers, service, slot.number, hold, null).error();
+      case LEFT_BEHIND, SEVERAL_HOMES ->
+          WaitingSlot.of(writers, service, slot.number, hold, null).error();
       default -> null;
     };
   }

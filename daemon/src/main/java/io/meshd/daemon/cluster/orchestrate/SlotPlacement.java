@@ -72,8 +72,9 @@ final class SlotPlacement {
     }
     if (!choice.nodeId().isEmpty() && homes.hold()) {
       writers.place(service, slot.number, choice.nodeId());
-    } else if (choice.nodeId().isEmpty() && LocalVolumes.areTracked(service)) {
-      picker.watchEverything(); // a writer of its volume may appear
+    } else if (choice.nodeId().isEmpty()
+        && (LocalVolumes.areTracked(service) || hasOtherMounts(service, task))) {
+      picker.watchEverything(); // a writer or a move of its volume may appear
     }
     return choice;
   }
@@ -82,14 +83,15 @@ final class SlotPlacement {
   private SlotHold holdOf(Slot slot, ServiceRecord version, Services.TaskSpec task) {
     return slot.live.stream()
         .filter(one -> one.nodeId().isEmpty() && one.spec().equals(task))
-        .filter(
-            _ ->
-                !ServiceSpecs.mounts(task)
-                    .equals(ServiceSpecs.mounts(version.spec().taskTemplate())))
+        .filter(_ -> hasOtherMounts(version, task))
         .map(outdated -> homes.of(slot, service.asOf(outdated)))
         .filter(SlotHold::held)
         .findFirst()
         .orElseGet(() -> homes.of(slot, version));
+  }
+
+  private static boolean hasOtherMounts(ServiceRecord version, Services.TaskSpec task) {
+    return !ServiceSpecs.mounts(task).equals(ServiceSpecs.mounts(version.spec().taskTemplate()));
   }
 
   private NodePicker.Choice pickWithData(

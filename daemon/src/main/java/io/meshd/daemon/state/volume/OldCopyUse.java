@@ -61,7 +61,11 @@ public record OldCopyUse(VolumeWriters writers, ServiceRecord next, long slot, S
   /** {@code movable}: whether the slot has sources, without which it cannot be moved. */
   private @Nullable String afterMove(SlotSource source, boolean movable) {
     ClusterState state = writers.state();
-    NodeRecord node = hold.requiredNode(state);
+    // A node that the constraints exclude may get its label back.
+    NodeRecord node =
+        hold.reason() == SlotHold.Reason.EXCLUDED
+            ? hold.homes().getFirst().node(state)
+            : hold.requiredNode(state);
     List<VolumeHome> homes = node == null ? List.of() : writers.takenFrom(next, slot, source, node);
     if (node == null || homes.isEmpty()) {
       return null;

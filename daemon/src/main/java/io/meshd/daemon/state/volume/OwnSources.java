@@ -122,6 +122,17 @@ public record OwnSources(ServiceRecord service, long slot) {
             node.equals(before.nodeId()) && volumes.contains(filled(source, before.node(state))));
   }
 
+  /** The slot's own volumes that checked moves have copied to that home. */
+  List<String> moved(VolumeHome home) {
+    Map<String, List<String>> superseded = home.superseded();
+    return superseded == null
+        ? List.of()
+        : home.ownSources().keySet().stream()
+            .map(source -> filled(source, null))
+            .filter(name -> superseded.values().stream().anyMatch(there -> there.contains(name)))
+            .toList();
+  }
+
   /** The home of a slot that goes on with whatever its new node has in the mounted sources. */
   public VolumeHome accepting(VolumeHome moved) {
     return taking(moved, (source, _) -> isMounted(source));

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.volume;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.ListMultimap;
 import io.meshd.api.settings.DisposableData;
 import io.meshd.daemon.state.ClusterState;
@@ -30,6 +31,7 @@ public final class VolumeWriters {
 
   // Made on first use: most decisions place no task with a volume.
   private @Nullable ListMultimap<String, User> byVolume;
+  private @Nullable ListMultimap<String, User> byMovedVolume;
   private @Nullable RemovedVolumes removed;
   private @Nullable List<Move> moves;
 
@@ -119,7 +121,7 @@ public final class VolumeWriters {
       for (VolumeHome home : homes) {
         found.merge(home.key(state), home, VolumeWriters::stored);
       }
-      for (VolumeHome former : removed().homesOf(name)) {
+      for (VolumeHome former : Iterables.concat(removed().homesOf(name), movedTo(service, name))) {
         if (homes.stream().noneMatch(home -> replaces(home, former))) {
           found.merge(former.key(state), former, VolumeWriters::stored);
         }
@@ -219,6 +221,7 @@ public final class VolumeWriters {
 
   private boolean hasOldCopy(ServiceRecord service, String volume, NodeRecord node) {
     return removed().hasOldCopy(volume, node)
+        || movedTo(service, volume).stream().anyMatch(one -> one.superseded(node.id(), volume))
         || homes(others(service, volume).toList()).stream().anyMatch(one -> one.hasOldCopyOn(node));
   }
 
@@ -305,6 +308,26 @@ public final class VolumeWriters {
     return home == null || id == null || !source.isLeftBehind(home)
         ? home
         : VolumeHome.on(id, home.hostnameOfCopy(state, id));
+  }
+
+  /** Where other services have moved that volume, also if their specs no longer mount it. */
+  private List<VolumeHome> movedTo(ServiceRecord service, String volume) {
+    if (byMovedVolume == null) {
+      ListMultimap<String, User> all = ArrayListMultimap.create();
+      for (ServiceRecord one : state.services().values()) {
+        one.homes()
+            .forEach(
+                (slot, home) ->
+                    new OwnSources(one, slot)
+                        .moved(home)
+                        .forEach(name -> all.put(name, new User(one, home, true))));
+      }
+      byMovedVolume = all;
+    }
+    return homes(
+        byMovedVolume.get(volume).stream()
+            .filter(one -> !one.service.id().equals(service.id()))
+            .toList());
   }
 
   private RemovedVolumes removed() {
