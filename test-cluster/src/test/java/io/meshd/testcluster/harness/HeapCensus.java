@@ -57,8 +57,8 @@ final class HeapCensus {
       if (item == null) {
         continue;
       }
-      counts.merge(
-          next.field() + " holds " + item.type(), 1L + item.length() / LONG_ARRAY, Long::sum);
+      String owner = next.field().isEmpty() ? "a GC root" : next.field();
+      counts.merge(owner + " holds " + item.type(), 1L + item.length() / LONG_ARRAY, Long::sum);
       for (HeapDump.Edge edge : item.edges()) {
         if (follows.test(edge)) {
           boolean holder =
