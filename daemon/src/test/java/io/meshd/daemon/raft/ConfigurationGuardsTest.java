@@ -52,7 +52,7 @@ final class ConfigurationGuardsTest {
             }
             return TestNetwork.Interference.INTACT;
           });
-      managers.log(old).stepDown().get();
+      managers.stepDown(old);
 
       assertEquals(0, commitIndex.get());
 

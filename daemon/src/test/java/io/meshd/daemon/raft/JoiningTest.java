@@ -124,7 +124,7 @@ final class JoiningTest {
     managers.network.heal();
     managers.again("n2");
     await().atMost(Duration.ofSeconds(90)).until(() -> managers.log("n1").reachable().size() == 2);
-    managers.log("n1").stepDown().get(90, TimeUnit.SECONDS);
+    managers.stepDown("n1");
     assertEquals("11", managers.propose("n2", "b"));
   }
 

@@ -19,8 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -174,10 +172,7 @@ final class LogReadersTest {
           .untilAsserted(
               () ->
                   assertEquals(managers.machine(other).entries(), managers.machine(cut).entries()));
-      // Refused while the others' last answers are more than 1.6 s old, as on a busy machine.
-      await()
-          .ignoreExceptionsInstanceOf(ExecutionException.class)
-          .untilAsserted(() -> managers.log(other).stepDown().get(90, TimeUnit.SECONDS));
+      managers.stepDown(other);
       managers.propose(cut, "after");
     }
   }
@@ -196,10 +191,10 @@ final class LogReadersTest {
     }
   }
 
-  private static void handOver(ManagerGroup managers, int times) throws Exception {
+  private static void handOver(ManagerGroup managers, int times) {
     for (int i = 0; i < times; i++) {
       String leader = managers.awaitLeader();
-      managers.log(leader).stepDown().get(90, TimeUnit.SECONDS);
+      managers.stepDown(leader);
       await().until(() -> managers.leader() != null && !leader.equals(managers.leader()));
     }
   }

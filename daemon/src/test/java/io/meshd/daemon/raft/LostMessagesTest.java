@@ -114,7 +114,7 @@ final class LostMessagesTest {
       String old = managers.awaitLeader();
       AtomixLog next = managers.log(managers.follower());
       long term = next.status().term();
-      managers.log(old).stepDown().get(90, TimeUnit.SECONDS);
+      managers.stepDown(old);
       MemberId sender = MemberId.from(managers.log(old).member());
       List<RaftMember> alone = new ArrayList<>();
       alone.add(new DefaultRaftMember(sender, RaftMember.Type.ACTIVE, Instant.now()));

@@ -3,6 +3,7 @@ package io.meshd.daemon.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.raft.AtomixLog.Start;
@@ -147,6 +148,21 @@ final class ManagerGroup implements AutoCloseable {
   String follower() {
     String leader = awaitLeader();
     return nodes().stream().filter(node -> !node.equals(leader)).findFirst().orElseThrow();
+  }
+
+  /**
+   * Makes a leader step down once all voters answer it. The leader refuses while their last answers
+   * are older than the election timeout, as after a restart or on a busy machine.
+   */
+  void stepDown(String node) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsMatching(e -> e.getCause() instanceof ReplicatedLog.RefusedException)
+        .untilAsserted(
+            () -> {
+              assertFalse(log(node).reachable().containsValue(false), "a voter is unreachable");
+              log(node).stepDown().get();
+            });
   }
 
   void stop(String node) {

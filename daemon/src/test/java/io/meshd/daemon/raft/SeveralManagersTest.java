@@ -73,7 +73,7 @@ final class SeveralManagersTest {
     try (ManagerGroup managers =
         new ManagerGroup(root).electionTimeout(Duration.ofMinutes(10)).begin("n1", "n2", "n3")) {
       managers.propose("n2", "a");
-      managers.log("n1").stepDown().get(90, TimeUnit.SECONDS);
+      managers.stepDown("n1");
       assertEquals("2", managers.propose("n2", "b"));
       await().until(() -> !managers.log("n1").isLeader());
     }
