@@ -328,6 +328,8 @@ class SmallDisksTest {
         "services: {app: {image: mine, container_name: notes, restart: always, stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname==n1]}}}}");
     project.deploy("n1", "--resolve-image never").orFail();
     project.sh("docker exec notes sh -c 'echo kept >/upload'; meshctl stack stop notes");
+    // The container that the Engine's restart ended goes within a minute, which frees some space.
+    awaitOutput("n1", "docker ps -aq -f name=^shop_app[.] | wc -l", "1");
     // The image cleanup may free some space again, so the disk is filled until it stays full.
     String fill =
         "cd %s; [ $(df --output=avail . | tail -1) = 0 ] || cat /dev/zero >>ballast"
