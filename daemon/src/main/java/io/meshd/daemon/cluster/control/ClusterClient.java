@@ -20,7 +20,6 @@ import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -69,8 +68,7 @@ public final class ClusterClient implements AutoCloseable {
 
   private boolean closed;
 
-  /** {@code clients}: by their limit for TCP and TLS together, which the JDK fixes for each. */
-  private record Connections(Object certificate, Map<Duration, HttpClient> clients) {}
+  private record Connections(Object certificate, ClientsByLimit clients) {}
 
   /** {@code certificate}: what new connections present; a change makes a new HTTP client. */
   ClusterClient(Supplier<SSLContext> contexts, Supplier<Object> certificate) {
@@ -89,9 +87,8 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   private Connections connections(Object presented) {
-    Map<Duration, HttpClient> clients = new HashMap<>();
-    clients.put(dialer.connectLimit(), open(dialer.connectLimit()));
-    return new Connections(presented, clients);
+    return new Connections(
+        presented, new ClientsByLimit(dialer.connectLimit(), this::open, System::nanoTime));
   }
 
   private HttpClient open(Duration connectLimit) {
@@ -128,7 +125,7 @@ public final class ClusterClient implements AutoCloseable {
   private synchronized void replaceConnections(Object presented) {
     Connections next = connections(presented);
     if (previous != null) {
-      previous.clients.values().forEach(HttpClient::shutdown);
+      previous.clients.all().forEach(HttpClient::shutdown);
     }
     previous = current;
     current = next;
@@ -139,13 +136,7 @@ public final class ClusterClient implements AutoCloseable {
     if (!closed && !now.equals(current.certificate)) {
       replaceConnections(now);
     }
-    // The limit doubles, so that there are few clients. The usual one has a second to spare.
-    Duration limit = dialer.connectLimit();
-    Duration needed = link.extend(limit.dividedBy(2), 2);
-    while (!closed && limit.compareTo(needed) < 0) {
-      limit = limit.multipliedBy(2);
-    }
-    return current.clients.computeIfAbsent(limit, this::open);
+    return current.clients.over(closed ? RoundTrip.NONE : link); // opens no client once closed
   }
 
   /**
@@ -248,7 +239,7 @@ public final class ClusterClient implements AutoCloseable {
   private NodeResponse repeat(HttpClient pool, HttpRequest request) throws IOException {
     NodeResponse response = dedicated(request);
     synchronized (this) {
-      if (!closed && current.clients.containsValue(pool)) {
+      if (!closed && current.clients.all().contains(pool)) {
         replaceConnections(current.certificate);
       }
     }
@@ -370,9 +361,9 @@ public final class ClusterClient implements AutoCloseable {
         // The descriptor is released all the same.
       }
     }
-    current.clients.values().forEach(HttpClient::shutdownNow);
+    current.clients.all().forEach(HttpClient::shutdownNow);
     if (previous != null) {
-      previous.clients.values().forEach(HttpClient::shutdownNow);
+      previous.clients.all().forEach(HttpClient::shutdownNow);
     }
   }
 }
